@@ -6,8 +6,3 @@ export const nodePasswordVariables = ['VALKEYCLI_AUTH', 'REDISCLI_AUTH'] as cons
 export const SOURCE_PASSWORD = 'TRIB_FROM_AUTH';
 
 export const passwordVariables: readonly string[] = [...nodePasswordVariables, SOURCE_PASSWORD];
-
-/** Returns the environment without the passwords, for child processes. */
-export function withoutPasswords(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !passwordVariables.includes(name)));
-}

@@ -11,9 +11,9 @@ import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { withoutPasswords } from '../core/password-variables.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import { childEnvironment } from './child-environment.ts';
 
 export interface NodeProcess {
   readonly pid: number;
@@ -61,7 +61,7 @@ export function prepareNodeProcess(command: readonly string[], dir: string, text
     const child = spawn(program, args, {
       cwd: dir,
       detached: true,
-      env: withoutPasswords(process.env),
+      env: childEnvironment(process.env),
       stdio: ['pipe', log, log],
     });
     child.once('error', (error) => {

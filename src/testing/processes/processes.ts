@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { delay, systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { withoutPasswords } from '../../core/password-variables.ts';
 import { systemRandom } from '../../core/random.ts';
+import { childEnvironment } from '../../local/child-environment.ts';
 import { packageProgram } from '../../local/engine.ts';
 import { killProcesses, LOG_FILE, signalAll } from '../../local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../local/start.ts';
@@ -27,7 +27,7 @@ export class Processes {
       [packageProgram('dist', 'programs', 'test-guard.cjs'), request.dir],
       {
         detached: true,
-        env: withoutPasswords(process.env),
+        env: childEnvironment(process.env),
         stdio: ['pipe', 'ignore', 'ignore'],
       },
     );
