@@ -6,6 +6,7 @@ const { homedir } = require('node:os');
 const { dirname, join } = require('node:path');
 const { Script } = require('node:vm');
 
+const USAGE_ERROR = 2;
 const MONTH_MS = 30 * 24 * 3600 * 1000;
 
 function cacheFolder() {
@@ -56,10 +57,11 @@ function save(path, data) {
   }
 }
 
-module.exports = function loadProgram(name) {
+/** `use` names what the program is to do. Each use runs other functions, and so has a cache file of its own. */
+module.exports = function loadProgram(name, use) {
   const filename = join(__dirname, `../dist/programs/${name}.cjs`);
   if (process.env.NODE_DISABLE_COMPILE_CACHE) return require(filename);
-  const cache = cacheFile(name, fs.statSync(filename));
+  const cache = cacheFile(use === undefined ? name : `${name}-${use}`, fs.statSync(filename));
   const cachedData = read(cache);
   // The build writes ASCII only, and latin1 is decoded fastest.
   const script = new Script(
@@ -71,8 +73,10 @@ module.exports = function loadProgram(name) {
   const program = { exports: {}, id: filename, filename, loaded: true, children: [], paths: [] };
   require.cache[filename] = program;
   script.runInThisContext()(program.exports, ownRequire, program, filename, dirname(filename));
-  // At the end, the functions that this run needed are compiled.
+  // At the end, the functions that this run needed are compiled. After a wrong command line, those are hardly any.
   if (cachedData === undefined || script.cachedDataRejected)
-    process.once('exit', () => save(cache, script.createCachedData()));
+    process.once('exit', (code) => {
+      if (code !== USAGE_ERROR) save(cache, script.createCachedData());
+    });
   return program.exports;
 };

@@ -2,12 +2,14 @@
 // The entry of `trib`. What can be answered without loading the command line's machinery is answered here.
 const { join } = require('node:path');
 
-const [first] = process.argv.slice(2);
+const words = process.argv.slice(2);
+const [first = ''] = words;
 
 if (first === '--version' || first === '-v') {
   const { name, version } = require('../package.json');
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`);
 } else {
-  const { main } = require('./load-program.js')('trib');
+  const isCommand = /^[a-z][a-z-]*$/.test(first) && !words.includes('--help');
+  const { main } = require('./load-program.js')('trib', isCommand ? first : undefined);
   main(join(__dirname, '..'));
 }

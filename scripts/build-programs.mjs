@@ -1,6 +1,6 @@
 // Builds the programs trib and trib-node, each as one file, because Node.js loads that faster than a hundred modules.
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { build } from 'esbuild';
 
 export const commonJs = {
@@ -47,6 +47,38 @@ const unused = {
   },
 };
 
+/** Modules of Node.js that most runs import but never call. */
+const rareBuiltins =
+  /^node:(child_process|crypto|dns\/promises|fs\/promises|readline|tls|worker_threads|zlib)$/;
+/** What oclif loads for its help, its own output and its errors, although a command only parses flags. */
+const rareOfOclif = /^(\.\.?\/(config|config\/util|help|help\/index|ux)|[./]+\/ux\/theme|ejs|wrap-ansi)$/;
+
+/** Loads these modules when one of their exports is first used. */
+const onDemand = {
+  name: 'on-demand',
+  setup: ({ onLoad, onResolve }) => {
+    const namespace = 'on-demand';
+    onResolve({ filter: rareBuiltins }, (request) =>
+      request.namespace === namespace ? undefined : { path: request.path, namespace },
+    );
+    onResolve({ filter: rareOfOclif }, ({ path, importer, resolveDir, namespace: from }) => {
+      if (from === namespace || !importer.includes('@oclif')) return undefined;
+      return { path: path.startsWith('.') ? `./${relative('.', join(resolveDir, path))}` : path, namespace };
+    });
+    // The proxy is the prototype, because esbuild copies the own properties of what an ES module imports.
+    onLoad({ filter: /./, namespace }, ({ path }) => ({
+      resolveDir: process.cwd(),
+      contents: `let loaded;
+        const get = (_, name) => {
+          if (name === '__esModule') return true;
+          loaded ??= require(${JSON.stringify(path)});
+          return name === 'default' && !loaded.__esModule ? loaded : loaded[name];
+        };
+        module.exports = Object.create(new Proxy({}, { get }));`,
+    }));
+  },
+};
+
 /** Packages in `external` are loaded from node_modules. */
 export async function buildPrograms(outdir, external) {
   await build({
@@ -69,6 +101,6 @@ export async function buildPrograms(outdir, external) {
     outdir,
     write: false,
     supported: { 'dynamic-import': false },
-    plugins: [toAscii, apart, unused],
+    plugins: [toAscii, apart, unused, onDemand],
   });
 }

@@ -3,19 +3,25 @@
  * its help, and reports unknown commands.
  */
 import type { Command } from '@oclif/core/command';
-import { Config } from '@oclif/core/config';
+import type { Config } from '@oclif/core/config';
 import { TribError } from '../core/errors.ts';
 import { isRedisCli, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
 
 /**
- * What oclif needs to run a command. Its own Config.load() also reads the data of all commands and looks for plugins and
- * their hooks, which takes longer than the rest of the start.
+ * What oclif needs to run a command. Its own Config also reads the data of all commands and looks for plugins and their
+ * hooks, which takes longer than the rest of the start.
  */
-class QuickConfig extends Config {
-  override bin = 'trib';
-  override runHook: Config['runHook'] = async () => ({ successes: [], failures: [] });
+function quickConfig(root: string): Config {
+  const needed: Partial<Config> = {
+    bin: 'trib',
+    options: { root },
+    topicSeparator: ':',
+    scopedEnvVarKeys: () => [],
+    runHook: async () => ({ successes: [], failures: [] }),
+  };
+  return needed as Config;
 }
 
 /** The commands by name. */
@@ -56,7 +62,7 @@ async function runCommand(commands: Commands, argv: readonly string[], root: str
     return;
   }
   Found.id = name;
-  await (new Found(rest, new QuickConfig({ root })) as unknown as { _run(): Promise<void> })._run();
+  await (new Found(rest, quickConfig(root)) as unknown as { _run(): Promise<void> })._run();
 }
 
 /** Returns the arguments for trib, or none after printing the help. */

@@ -67,7 +67,9 @@ export async function* withTools(
   const { clock } = pool;
   const random = options.random ?? systemRandom;
   const pace = options.pace ?? new Pace(undefined, clock);
-  const tools: Tools = { pool, clock, random, pace, jobId: random.hex(16) };
+  // The ID is no secret, and `random.hex` would load the crypto module for every command.
+  const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
+  const tools: Tools = { pool, clock, random, pace, jobId };
   const job = new Job(tools);
   let topology: Topology | undefined;
   let began = false;

@@ -23,3 +23,15 @@ it('has the code of this program, and loses old files, but not the folders of th
   expect(status).toBe(0);
   expect(readdirSync(folder).sort()).toEqual(['a-folder', expect.stringMatching(/^node-v/), 'recent']);
 });
+
+it('has a file for each command that ran, and none for a wrong command line', () => {
+  const home = join(cache, 'commands');
+  const exitCodeOf = (...words: string[]): number | null =>
+    spawnSync(process.execPath, [join(import.meta.dirname, '../../bin/run.js'), ...words], {
+      env: { ...process.env, XDG_CACHE_HOME: home, NODE_DISABLE_COMPILE_CACHE: '' },
+    }).status;
+  expect([exitCodeOf('completion', 'bash'), exitCodeOf('reshard', '--help')]).toEqual([0, 0]);
+  expect([exitCodeOf('check', '--wrong'), exitCodeOf('unknown')]).toEqual([2, 2]);
+  const names = readdirSync(join(home, 'trib')).map((name) => name.split(`-${process.version}`)[0]);
+  expect(names.sort()).toEqual(['trib', 'trib-completion']);
+});

@@ -1,6 +1,5 @@
 /** `trib completion`: prints a shell completion script. */
 import { string } from '@oclif/core/args';
-import { Config } from '@oclif/core/config';
 import { BareCommand } from '../../cli/base-command.ts';
 import type { CommandRow } from './model.ts';
 
@@ -25,6 +24,7 @@ export class Completion extends BareCommand {
     const { args } = await this.parse(Completion);
     const { completionScript } = await import('./script.ts');
     // oclif declares fewer fields than its rows have.
+    const { Config } = await import('@oclif/core/config');
     const { commands } = await Config.load({ root: this.config.options.root, userPlugins: false });
     const rows: readonly CommandRow[] = commands as readonly CommandRow[];
     process.stdout.write(completionScript(args.shell, rows));
