@@ -5,7 +5,7 @@ import { slotsInDoubt } from '../cluster/slot-facts.ts';
 import { nodeById, slotOwners, type Topology } from '../cluster/topology.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
-import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 
 export interface Left {
   /** Slots left to move, out of `slotsOfPlan`. */
@@ -78,12 +78,16 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
  */
 export function unmovedSlots(plan: Plan, topology: Topology): string[] {
   const moved = slotsOfPlan(plan);
-  const slotsOf = new Map<string, number[]>();
-  for (const [slot, owner] of slotOwners(topology).entries()) {
-    if (owner === undefined || moved.has(slot)) continue;
-    const slots = slotsOf.get(owner.id) ?? [];
-    slots.push(slot);
-    slotsOf.set(owner.id, slots);
+  const owners = slotOwners(topology);
+  for (const { first, last } of moved.ranges()) owners.fill(undefined, first, last + 1);
+  const slotsOf = new Map<string, SlotRange[]>();
+  for (let first = 0, end = 0; first < owners.length; first = end) {
+    const owner = owners[first];
+    while (end < owners.length && owners[end] === owner) end++;
+    if (owner === undefined) continue;
+    const ranges = slotsOf.get(owner.id) ?? [];
+    ranges.push({ first, last: end - 1 });
+    slotsOf.set(owner.id, ranges);
   }
-  return [...slotsOf.values()].map((slots) => formatRanges(rangesOf(slots), ',')).sort();
+  return [...slotsOf.values()].map((ranges) => formatRanges(ranges, ',')).sort();
 }

@@ -28,41 +28,37 @@ export class ConnectionLost extends TribError {
   }
 }
 
+/** Arguments up to this length are joined as text: a write to a Buffer for each would cost more than the extra copy. */
+const mostJoinedBytes = 1024;
+/** Keeps the joined text far below the longest string of V8. */
+const mostTextBytes = 1 << 20;
+const nonAscii = /[\u0080-\uffff]/;
+
 /** Encodes all commands into one buffer, for a single write. */
 export function encodeCommands(commands: readonly Command[]): Buffer {
-  let length = 0;
+  const parts: Buffer[] = [];
+  let text = '';
   for (const command of commands) {
-    length += 3 + digits(command.length);
+    text += `*${command.length}\r\n`;
     for (const arg of command) {
-      const size = sizeOf(arg);
-      length += 5 + digits(size) + size;
+      const bytes = bytesOf(arg);
+      if (bytes.length <= mostJoinedBytes && text.length < mostTextBytes) {
+        text += `$${bytes.length}\r\n${typeof bytes === 'string' ? bytes : bytes.latin1Slice()}\r\n`;
+      } else {
+        parts.push(Buffer.from(`${text}$${bytes.length}\r\n`, 'latin1'));
+        parts.push(typeof bytes === 'string' ? Buffer.from(bytes) : bytes);
+        text = '\r\n';
+      }
     }
   }
-  const bytes = Buffer.allocUnsafe(length);
-  let at = 0;
-  for (const command of commands) {
-    at += bytes.latin1Write(`*${command.length}\r\n`, at);
-    for (const arg of command) at = writeArg(bytes, at, arg);
-  }
-  return bytes;
+  const last = Buffer.from(text, 'latin1');
+  return parts.length === 0 ? last : Buffer.concat([...parts, last]);
 }
 
-function writeArg(bytes: Buffer, start: number, arg: Arg): number {
-  let at = start + bytes.latin1Write(`$${sizeOf(arg)}\r\n`, start);
-  if (Buffer.isBuffer(arg)) at += arg.copy(bytes, at);
-  else at += bytes.write(String(arg), at);
-  bytes[at] = 13;
-  bytes[at + 1] = 10;
-  return at + 2;
-}
-
-function sizeOf(arg: Arg): number {
-  if (Buffer.isBuffer(arg)) return arg.length;
-  return typeof arg === 'number' ? String(arg).length : Buffer.byteLength(arg);
-}
-
-function digits(size: number): number {
-  return size < 10 ? 1 : size < 100 ? 2 : String(size).length;
+/** A string is returned only if each character is one byte. */
+function bytesOf(arg: Arg): string | Buffer {
+  if (typeof arg === 'number') return String(arg);
+  return typeof arg === 'string' && nonAscii.test(arg) ? Buffer.from(arg) : arg;
 }
 
 /** Names a command in a message: "CLUSTER NODES". Omits further arguments, which may be secrets. */

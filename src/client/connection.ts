@@ -21,6 +21,9 @@ function convertErrors(reply: Parsed): Reply {
 /** Timers are later than this only if the process was busy. */
 const LATE_MS = 100;
 
+/** Node.js reads at most this much from a socket at a time. */
+const FULL_READ_BYTES = 64 * 1024;
+
 /** Commands that were written together and wait for their replies. */
 interface Batch {
   readonly expected: number;
@@ -40,13 +43,20 @@ export class Connection {
   readonly #isTls: boolean;
   readonly #pending: Batch[] = [];
   readonly #parser: RedisParser;
+  readonly #unparsed: Buffer[] = [];
   readonly #onData = (chunk: Buffer): void => {
     this.#lastDataMs = this.#clock.monotonicMs();
-    this.#parser.execute(chunk);
+    this.#unparsed.push(chunk);
+    // More usually follows a full read at once. redis-parser would join the parts of a long string in a pool that only
+    // grows, and new memory is slow.
+    if (chunk.length < FULL_READ_BYTES) this.#parse();
+    else if (this.#unparsed.length === 1) setImmediate(() => this.#parse());
   };
   readonly #onError = (error: Error): void =>
     this.#fail(tlsFailure(this.address, error) ?? this.#lost(messageOf(error)));
-  readonly #onClose = (): void => this.#fail(this.#lost('the node closed it'));
+  readonly #onClose = (): void => {
+    if (!this.closed) this.#fail(this.#lost('the node closed it'));
+  };
   #hasReplied = false;
   #lastDataMs = 0;
   #end: TribError | undefined;
@@ -167,6 +177,12 @@ export class Connection {
     return lost(this.address, reason, hint);
   }
 
+  #parse(): void {
+    const chunks = this.#unparsed.splice(0);
+    if (chunks.length > 0)
+      this.#parser.execute(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+  }
+
   #onReply(reply: Reply): void {
     this.#hasReplied = true;
     const [batch] = this.#pending;
@@ -179,6 +195,7 @@ export class Connection {
   }
 
   #fail(error: TribError): void {
+    this.#parse();
     if (this.#end !== undefined) return;
     this.#end = error;
     this.#socket.destroy();

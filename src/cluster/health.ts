@@ -182,6 +182,7 @@ function openOnReplicas(topology: Topology): Finding[] {
 /** Slots without a master, and slots whose master does not answer. */
 function uncoveredSlots(topology: Topology): Finding[] {
   const owners = slotOwners(topology);
+  if (!owners.includes(undefined) && topology.nodes.every(({ silence }) => silence === undefined)) return [];
   const unassigned: number[] = [];
   const byUnreachable = new Map<ClusterNode, number[]>();
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
@@ -209,9 +210,10 @@ function uncoveredSlots(topology: Topology): Finding[] {
 
 /** Slots that several masters claim. */
 function multipleOwners(topology: Topology): Finding[] {
-  const claimed = mastersOf(topology).reduce((sum, { slotCount }) => sum + slotCount, 0);
-  const owned = slotOwners(topology).filter((owner) => owner !== undefined).length;
-  if (claimed === owned) return [];
+  const claimed = mastersOf(topology)
+    .flatMap(({ slots }) => slots)
+    .sort((a, b) => a.first - b.first);
+  if (claimed.every(({ first }, index) => first > (claimed[index - 1]?.last ?? -1))) return [];
   const claims = new Map<number, ClusterNode[]>();
   for (const node of mastersOf(topology)) {
     for (const { first, last } of node.slots) {

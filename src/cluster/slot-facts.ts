@@ -7,6 +7,7 @@ import { SlotSet } from '../protocol/slots/slot-set.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
+  distinctViews,
   mastersOf,
   ownersSeenBy,
   type Topology,
@@ -63,12 +64,13 @@ export function slotsInDoubt(topology: Topology): SlotSet {
     for (const { slot } of [...migrating, ...importing]) doubtful.add(slot);
   }
   const claimants = claimantsBySlot(topology);
-  for (const [slot, { length }] of claimants.entries()) if (length !== 1) doubtful.add(slot);
-  const views = viewsOf(topology);
+  for (let slot = 0; slot < SLOT_COUNT; slot++) if (claimants[slot]?.length !== 1) doubtful.add(slot);
+  const views = distinctViews(viewsOf(topology));
   // If all views agree, the first one suffices.
   for (const view of allAgreeAboutSlots(views) ? views.slice(0, 1) : views) {
-    for (const [slot, id] of ownersSeenBy(view).entries())
-      if (id !== claimants[slot]?.[0]?.id) doubtful.add(slot);
+    const seen = ownersSeenBy(view);
+    for (let slot = 0; slot < SLOT_COUNT; slot++)
+      if (seen[slot] !== claimants[slot]?.[0]?.id) doubtful.add(slot);
   }
   return doubtful;
 }

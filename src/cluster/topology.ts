@@ -118,8 +118,20 @@ export function answeringNodes(topology: Topology): ClusterNode[] {
   return topology.nodes.filter(({ view }) => view !== undefined);
 }
 
-export function replicasOf(topology: Topology, masterId: string): ClusterNode[] {
-  return topology.nodes.filter((node) => node.masterId === masterId);
+const replicasByMaster = new WeakMap<Topology['nodes'], Map<string | undefined, ClusterNode[]>>();
+
+export function replicasOf({ nodes }: Topology, masterId: string): ClusterNode[] {
+  let index = replicasByMaster.get(nodes);
+  if (index === undefined) {
+    index = new Map();
+    for (const node of nodes) {
+      const others = index.get(node.masterId);
+      if (others === undefined) index.set(node.masterId, [node]);
+      else others.push(node);
+    }
+    replicasByMaster.set(nodes, index);
+  }
+  return [...(index.get(masterId) ?? [])];
 }
 
 const nodesById = new WeakMap<Topology['nodes'], ReadonlyMap<string, ClusterNode>>();
@@ -186,13 +198,10 @@ export function nameOfId(topology: Topology, id: string): string {
 /** The master of each slot by the masters' own reports; the greatest epoch wins. Undefined: unassigned. */
 export function slotOwners(topology: Topology): (ClusterNode | undefined)[] {
   const owners: (ClusterNode | undefined)[] = new Array(SLOT_COUNT).fill(undefined);
-  for (const node of mastersOf(topology)) {
-    for (const { first, last } of node.slots) {
-      for (let slot = first; slot <= last; slot++) {
-        const other = owners[slot];
-        if (other === undefined || other.configEpoch < node.configEpoch) owners[slot] = node;
-      }
-    }
+  // The winner comes last: of masters with the same epoch, that is the one listed first.
+  const masters = mastersOf(topology).sort((a, b) => b.configEpoch - a.configEpoch);
+  for (const node of masters.reverse()) {
+    for (const { first, last } of node.slots) owners.fill(node, first, last + 1);
   }
   return owners;
 }

@@ -74,7 +74,7 @@ export function lacksReplicas(reply: Reply): boolean {
 
 /** Throws a TribError for the first refused command: "unsafe" if the node is no longer a master. */
 export function refuseAny(client: NodeClient, commands: readonly Command[], replies: readonly Reply[]): void {
-  for (const [index, command] of commands.entries()) {
+  for (let index = 0; index < commands.length; index++) {
     const reply = replies[index];
     if (!(reply instanceof ReplyError)) continue;
     if (isNoMaster(reply.message)) {
@@ -82,6 +82,6 @@ export function refuseAny(client: NodeClient, commands: readonly Command[], repl
         hint: 'It failed over while slots were moving. See trib check, then make a new plan.',
       });
     }
-    throw refusal(client.address, command, reply);
+    throw refusal(client.address, commands[index] as Command, reply);
   }
 }

@@ -34,6 +34,14 @@ describe('commands', () => {
     );
   });
 
+  it('keep long arguments and long pipelines whole and in order', () => {
+    const long = [Buffer.alloc(1025, 0xfe), 'x'.repeat(1025), 'ü'.repeat(513), Buffer.alloc(1024, 0x80)];
+    const commands = [long, ...Array.from({ length: 3000 }, (_, n) => ['SET', `ü${n}`, 'v'.repeat(1000)])];
+    const inHex = (words: readonly (string | Buffer)[]) =>
+      words.map((word) => Buffer.from(word).toString('hex'));
+    expect(decode(encodeCommands(commands)).map(inHex)).toEqual(commands.map(inHex));
+  });
+
   it('are named without secret arguments', () => {
     expect(nameOf(['auth', 'hunter2'])).toBe('AUTH');
     expect(nameOf(['cluster', 'nodes'])).toBe('CLUSTER NODES');

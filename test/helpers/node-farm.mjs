@@ -91,7 +91,12 @@ for (let index = 0; index < count; index++) {
       returnReply: (words) => socket.write(replyTo(words, index), 'latin1'),
       returnError: () => socket.destroy(),
     });
-    socket.on('data', (chunk) => parser.execute(chunk));
+    // Like a real server, sends the replies to one read in one write.
+    socket.on('data', (chunk) => {
+      socket.cork();
+      parser.execute(chunk);
+      socket.uncork();
+    });
     socket.on('error', () => socket.destroy());
   });
   // Nodes with bus ports above 65535 do not exist.

@@ -36,7 +36,16 @@ export class SlotSet implements Iterable<number> {
 
   static fromRanges(ranges: Iterable<SlotRange>): SlotSet {
     const set = new SlotSet();
-    for (const { first, last } of ranges) for (let slot = first; slot <= last; slot++) set.add(slot);
+    for (const { first, last } of ranges) {
+      for (let slot = first; slot <= last; ) {
+        // Most slots of a range fill a byte that is still empty.
+        if (slot % 8 === 0 && slot + 7 <= last && set.bitmap[slot / 8] === 0) {
+          set.bitmap[slot / 8] = 0xff;
+          set.#size += 8;
+          slot += 8;
+        } else set.add(slot++);
+      }
+    }
     return set;
   }
 

@@ -28,13 +28,13 @@ export interface DatabaseKeys {
 
 /** Returns the databases that have keys, in ascending order, from the `db<N>:keys=<count>,...` lines. */
 export function infoDatabases(fields: InfoFields): DatabaseKeys[] {
-  return [...fields]
-    .flatMap(([name, value]) => {
-      const database = /^db(\d+)$/.exec(name)?.[1];
-      const keys = Number(/\bkeys=(\d+)/.exec(value)?.[1] ?? 0);
-      return database === undefined || keys === 0 ? [] : [{ database: Number(database), keys }];
-    })
-    .sort((a, b) => a.database - b.database);
+  const databases: DatabaseKeys[] = [];
+  for (const name of fields.keys()) {
+    if (!/^db\d+$/.test(name)) continue;
+    const keys = Number(/\bkeys=(\d+)/.exec(fields.get(name) ?? '')?.[1] ?? 0);
+    if (keys > 0) databases.push({ database: Number(name.slice(2)), keys });
+  }
+  return databases.sort((a, b) => a.database - b.database);
 }
 
 /** Returns the number of keys in all databases. */

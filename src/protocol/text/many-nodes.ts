@@ -12,18 +12,21 @@ export interface ParsedNodes {
 
 const LINE_FEED = 10;
 const SPACE = 32;
-const ID_LENGTH = 40;
+/** Lines are found and compared this many bytes at a time. */
+const WORD = 8;
 
 /** The first reply, with which the others are compared. */
 interface Reference {
-  readonly reply: Buffer;
+  readonly bytes: DataView;
   readonly lines: readonly NodeLine[];
   readonly indexById: ReadonlyMap<string, number>;
-  /** Where each line begins, its ping times begin and end, and it ends. */
-  readonly places: readonly Places[];
+  /** By `hashAt` of their start. Of lines with the same hash only one is listed; the others are parsed each time. */
+  readonly places: ReadonlyMap<number, Places>;
 }
 
+/** Where a line begins, its ping times begin and end, and it ends. */
 interface Places {
+  readonly index: number;
   readonly start: number;
   readonly pings: number;
   readonly rest: number;
@@ -48,24 +51,15 @@ export class NodesParser {
   #compare(reply: Buffer, reference: Reference): ParsedNodes {
     const known: (NodeLine | undefined)[] = new Array(reference.lines.length).fill(undefined);
     const differing: NodeLine[] = [];
-    for (let at = 0; at < reply.length; ) {
-      const index = reference.indexById.get(reply.latin1Slice(at, Math.min(at + ID_LENGTH, reply.length)));
-      const end =
-        index === undefined ? -1 : endOfSame(reply, at, reference, reference.places[index] as Places);
-      if (index !== undefined && end >= 0) {
-        known[index] = reference.lines[index] as NodeLine;
-        at = end;
-        continue;
-      }
-      const feed = reply.indexOf(LINE_FEED, at);
-      const text = reply.toString('utf8', at, feed < 0 ? reply.length : feed).trim();
-      at = feed < 0 ? reply.length : feed + 1;
-      if (text === '') continue;
+    for (const text of takeSameLines(reply, reference, known)) {
       const line = parseNodeLine(text);
+      const index = reference.indexById.get(line.id);
       if (index !== undefined && contentOf(line) === contentOf(reference.lines[index] as NodeLine))
         known[index] = line;
       else differing.push(line);
     }
+    if (differing.length === 0 && !known.includes(undefined))
+      return { lines: known as NodeLine[], kind: this.#kindOf('') };
     const missing = reference.lines.filter((_, index) => known[index] === undefined);
     differing.sort((a, b) => (a.id < b.id ? -1 : 1));
     const differences = [...missing.map(({ id }) => id), ...differing.map(contentOf)].join('\n');
@@ -83,18 +77,60 @@ export class NodesParser {
 }
 
 function referenceOf(reply: Buffer, lines: readonly NodeLine[]): Reference {
-  const places: Places[] = [];
-  for (let start = 0; places.length < lines.length; ) {
-    const feed = reply.indexOf(LINE_FEED, start);
-    const end = feed < 0 ? reply.length : feed + 1;
+  const bytes = viewOf(reply);
+  const places = new Map<number, Places>();
+  for (let start = 0, index = 0; index < lines.length; ) {
+    const end = endOfLine(reply, start);
     if (reply.toString('latin1', start, end).trim() !== '') {
       let pings = start;
       for (let field = 0; field < 4; field++) pings = reply.indexOf(SPACE, pings) + 1;
-      places.push({ start, pings, rest: endOfPings(reply, pings), end });
+      // A line without its line feed would equal the start of a longer one.
+      if (reply[end - 1] === LINE_FEED)
+        places.set(hashAt(bytes, start), { index, start, pings, rest: endOfPings(reply, pings), end });
+      index++;
     }
     start = end;
   }
-  return { reply, lines, places, indexById: new Map(lines.map(({ id }, index) => [id, index])) };
+  return { bytes, lines, places, indexById: new Map(lines.map(({ id }, index) => [id, index])) };
+}
+
+/** Puts the lines of the reference that the reply repeats into `known`, and returns the other lines of the reply. */
+function takeSameLines(reply: Buffer, reference: Reference, known: (NodeLine | undefined)[]): string[] {
+  const bytes = viewOf(reply);
+  const others: string[] = [];
+  for (let at = 0, end = 0; at < reply.length; at = end) {
+    const places = at + WORD <= reply.length ? reference.places.get(hashAt(bytes, at)) : undefined;
+    if (places !== undefined) {
+      const restAt = endOfPings(reply, at + places.pings - places.start);
+      end = restAt + places.end - places.rest;
+      if (
+        end <= reply.length &&
+        isSame(bytes, at, reference.bytes, places.start, places.pings) &&
+        isSame(bytes, restAt, reference.bytes, places.rest, places.end)
+      ) {
+        known[places.index] = reference.lines[places.index];
+        continue;
+      }
+    }
+    end = endOfLine(reply, at);
+    const text = reply.toString('utf8', at, end).trim();
+    if (text !== '') others.push(text);
+  }
+  return others;
+}
+
+function viewOf(reply: Buffer): DataView {
+  return new DataView(reply.buffer, reply.byteOffset, reply.length);
+}
+
+/** Hashes the first word of a node ID. */
+function hashAt(bytes: DataView, at: number): number {
+  return Math.imul(bytes.getInt32(at, true), 0x01000193) ^ bytes.getInt32(at + 4, true);
+}
+
+function endOfLine(reply: Buffer, at: number): number {
+  const feed = reply.indexOf(LINE_FEED, at);
+  return feed < 0 ? reply.length : feed + 1;
 }
 
 /** `at`: where the two ping times begin. */
@@ -104,14 +140,16 @@ function endOfPings(reply: Buffer, at: number): number {
   return place;
 }
 
-/** The end of the line at `at` if it equals a line of the reference except for its ping times, else -1. */
-function endOfSame(reply: Buffer, at: number, { reply: other }: Reference, places: Places): number {
-  const { start, pings, rest, end } = places;
-  const pingsAt = at + pings - start;
-  if (pingsAt > reply.length || reply.compare(other, start, pings, at, pingsAt) !== 0) return -1;
-  const restAt = endOfPings(reply, pingsAt);
-  const endAt = restAt + end - rest;
-  return endAt <= reply.length && reply.compare(other, rest, end, restAt, endAt) === 0 ? endAt : -1;
+/**
+ * Compares at least one word of text; the last word may overlap the one before. A call of Buffer.compare costs more
+ * than that. Words of text are equal as doubles only if their bytes are.
+ */
+function isSame(bytes: DataView, at: number, other: DataView, from: number, to: number): boolean {
+  const shift = at - from;
+  const last = to - WORD;
+  for (let place = from; place < last; place += WORD)
+    if (bytes.getFloat64(place + shift, true) !== other.getFloat64(place, true)) return false;
+  return bytes.getFloat64(last + shift, true) === other.getFloat64(last, true);
 }
 
 /** Without ping times and "myself". */

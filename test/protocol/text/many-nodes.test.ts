@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { NodesParser } from '../../../src/protocol/text/many-nodes.ts';
 import { formatNodeLine, type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
 
-const ids = Array.from({ length: 6 }, (_, index) => String(index).repeat(40));
+/** Pairs of them begin alike. */
+const ids = Array.from({ length: 6 }, (_, index) => String(index >> 1).repeat(39) + index);
 
 const line = (id: string): fc.Arbitrary<NodeLine> =>
   fc.record({
@@ -66,6 +67,18 @@ describe('the replies of many nodes', () => {
         }
       }),
     );
+  });
+
+  it('differ if any digit outside the ping times does', () => {
+    const start = `${'1'.repeat(40)} 111.11.1.1:1111@11111 slave ${'1'.repeat(40)}`;
+    const text = `${start} 0 0 111 connected 11-1111 11111\n`;
+    const parser = new NodesParser();
+    const { kind } = parser.parse(Buffer.from(text));
+    expect(parser.parse(Buffer.from(text.replace(' 0 0 ', ' 5 1234 '))).kind).toBe(kind);
+    for (const { index } of text.matchAll(/1/g)) {
+      const changed = `${text.slice(0, index)}0${text.slice(index + 1)}`;
+      expect(parser.parse(Buffer.from(changed)).lines).toEqual(parseNodes(changed));
+    }
   });
 
   it.each(['nonsense', `${'a'.repeat(40)} 127.0.0.1:7000`])('rejects %j after a good reply', (text) => {

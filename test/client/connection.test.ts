@@ -1,0 +1,29 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { describe, expect, it } from 'vitest';
+import { Connection } from '../../src/client/connection.ts';
+import { systemClock } from '../../src/core/clock.ts';
+
+const readBytes = 64 * 1024;
+
+describe.each(['write', 'end'] as const)('a server that replies with socket.%s', (method) => {
+  // With their headers, the first three end before, with and behind a full read.
+  it.each([readBytes - 11, readBytes - 10, readBytes - 9, 2 * readBytes - 11, 5_000_000])(
+    'is read to the end of a string of %i bytes',
+    async (length) => {
+      const text = Buffer.alloc(length, '0123456789a').toString();
+      const server = createServer((socket) => {
+        socket.once('data', () => socket[method](`$${length}\r\n${text}\r\n`));
+      });
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      const { port } = server.address() as AddressInfo;
+      const connection = await Connection.open({ host: '127.0.0.1', port }, systemClock, 60_000);
+      try {
+        expect((await connection.send([['GET', 'a']], 60_000)).map(String)).toEqual([text]);
+      } finally {
+        connection.close();
+        server.close();
+      }
+    },
+  );
+});
