@@ -19,13 +19,23 @@ export class TextCache {
     const last = bytes[end - 1] as number;
     const slot = (first * 7 + middle * 113 + last * 31 + length) & (cacheEntries - 1);
     const cached = this.#texts[slot] as string;
-    if (cached.length === length) {
-      let i = 0;
-      while (i < length && cached.charCodeAt(i) === bytes[start + i]) i++;
-      if (i === length) return cached;
-    }
+    if (isAt(cached, bytes, start, end)) return cached;
     const text = bytes.latin1Slice(start, end);
     this.#texts[slot] = text;
     return text;
   }
+}
+
+/** Returns bytes[start, end) as a latin1 string: `likely` itself if it is equal and short. */
+export function textLike(likely: string, bytes: Buffer, start: number, end: number): string {
+  return likely.length <= maxCachedBytes && isAt(likely, bytes, start, end)
+    ? likely
+    : bytes.latin1Slice(start, end);
+}
+
+/** Compares from the end, where keys with a common prefix differ. */
+function isAt(text: string, bytes: Buffer, start: number, end: number): boolean {
+  if (text.length !== end - start) return false;
+  for (let i = text.length - 1; i >= 0; i--) if (text.charCodeAt(i) !== bytes[start + i]) return false;
+  return true;
 }

@@ -338,7 +338,7 @@ export class Parts implements ServerNode {
         this.cluster?.settle();
         this.replication.beforeReplies();
       },
-      get logsVerbose() {
+      logsVerbose() {
         const level = config.text('loglevel');
         return level === 'verbose' || level === 'debug';
       },
@@ -370,16 +370,10 @@ function makeObserver(parts: Parts): Observer {
   const { commandLogs, commands, latency, monitors, clock } = parts;
   const slowLog = commandLogs.slow;
   return {
-    get monitoring() {
-      return monitors.any;
-    },
+    monitoring: () => monitors.any,
     monitor: (session, argv) => monitors.feed(session, argv, clock.nowMs()),
-    get slowFromMicroseconds() {
-      return slowLog.threshold;
-    },
-    get delayFromMicroseconds() {
-      return latency.thresholdMicroseconds;
-    },
+    slowFromMicroseconds: () => slowLog.threshold,
+    delayFromMicroseconds: () => latency.thresholdMicroseconds,
     delay: (event, microseconds) => latency.add(event, microseconds),
     slow(session, argv, microseconds) {
       // Since Redis 7.2, the commands of a script are logged with the client that runs it.

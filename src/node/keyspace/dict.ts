@@ -6,7 +6,7 @@
  */
 import type { Random } from '../../core/random.ts';
 import type { Hasher } from './hasher.ts';
-import { firstEntries } from './prefetch.ts';
+import { likelyEntries } from './prefetch.ts';
 import { nextCursor } from './scan-cursor.ts';
 
 /** Fields of an entry. The Dict sets `hash` and `next`. */
@@ -102,7 +102,7 @@ export class Dict<E extends DictEntry<E>> {
 
   /** Loads the entries of these keys into the CPU cache (prefetch.ts). */
   prefetch(keys: readonly string[]): void {
-    firstEntries(this.#hasher, keys, () => this);
+    likelyEntries(this.#hasher, keys, () => this);
   }
 
   /** Preallocates an empty dict for this many entries, up to a limit, to avoid rehashing. */

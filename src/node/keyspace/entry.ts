@@ -36,18 +36,23 @@ export interface TimeToLive {
   atMs: number;
   /** Index in ExpiringKeys. */
   place: number;
+  /** The marks of the entry, which keeps this object in their place. */
+  marks: number;
 }
 
+const hints: readonly EncodingHint[] = ['auto', 'text', 'raw'];
+/** Marks are `savedBy` times this, plus the index of the encoding hint. */
+const HINT_RANGE = 4;
+
+/** Each field costs 8 bytes per key, so three that most keys leave at their default share one. */
 export class KeyEntry implements Entry, DictEntry<KeyEntry> {
   readonly key: string;
   hash = 0;
   next: KeyEntry | undefined = undefined;
   value: Value;
-  timeToLive: TimeToLive | undefined = undefined;
   /** Last use, in the 24 bits of access.ts. */
   access: number;
-  encodingHint: EncodingHint = 'auto';
-  savedBy = 0;
+  #marksOrTime: number | TimeToLive = 0;
 
   constructor(key: string, value: Value, access: number) {
     this.key = key;
@@ -55,7 +60,43 @@ export class KeyEntry implements Entry, DictEntry<KeyEntry> {
     this.access = access;
   }
 
+  get timeToLive(): TimeToLive | undefined {
+    return typeof this.#marksOrTime === 'number' ? undefined : this.#marksOrTime;
+  }
+
+  set timeToLive(timeToLive: TimeToLive | undefined) {
+    const { marks } = this;
+    this.#marksOrTime = timeToLive ?? 0;
+    this.marks = marks;
+  }
+
   get expireAtMs(): number {
-    return this.timeToLive === undefined ? -1 : this.timeToLive.atMs;
+    return this.timeToLive?.atMs ?? -1;
+  }
+
+  get encodingHint(): EncodingHint {
+    return hints[this.marks % HINT_RANGE] as EncodingHint;
+  }
+
+  set encodingHint(hint: EncodingHint) {
+    if (hint !== this.encodingHint) this.marks = this.savedBy * HINT_RANGE + hints.indexOf(hint);
+  }
+
+  get savedBy(): number {
+    return Math.floor(this.marks / HINT_RANGE);
+  }
+
+  set savedBy(snapshot: number) {
+    this.marks = snapshot * HINT_RANGE + (this.marks % HINT_RANGE);
+  }
+
+  // Not #marks: V8 gives each instance of a class with private methods one more field.
+  private get marks(): number {
+    return typeof this.#marksOrTime === 'number' ? this.#marksOrTime : this.#marksOrTime.marks;
+  }
+
+  private set marks(marks: number) {
+    if (typeof this.#marksOrTime === 'number') this.#marksOrTime = marks;
+    else this.#marksOrTime.marks = marks;
   }
 }

@@ -58,7 +58,7 @@ export class ExpiringKeys {
   set(entry: KeyEntry, atMs: number, own: boolean): void {
     let timeToLive = entry.timeToLive;
     if (timeToLive === undefined) {
-      timeToLive = { entry, atMs, place: this.#list.length };
+      timeToLive = { entry, atMs, place: this.#list.length, marks: 0 };
       entry.timeToLive = timeToLive;
       this.#list.push(timeToLive);
       this.#memory.count(TIME_TO_LIVE_BYTES);

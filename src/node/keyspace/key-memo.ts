@@ -35,7 +35,11 @@ export class KeyMemo {
   /** Computes the numbers of upcoming keys, best in the order of their use, so that `of` need not compute them. */
   precompute(keys: readonly string[]): readonly number[] {
     this.#upcoming = keys;
-    this.#numbers = keys.map(this.#compute);
+    let number = 0;
+    this.#numbers = keys.map((key, place) => {
+      if (place === 0 || key !== keys[place - 1]) number = this.#compute(key);
+      return number;
+    });
     this.#next = 0;
     return this.#numbers;
   }

@@ -10,8 +10,8 @@ import { VectorSet } from './types/vector-set/vector-set.ts';
 import type { Value } from './value.ts';
 
 /** Measured in V8: an entry with its slot in the table, and a time to live with its slot in the list. */
-export const ENTRY_BYTES = 104;
-export const TIME_TO_LIVE_BYTES = 40;
+export const ENTRY_BYTES = 88;
+export const TIME_TO_LIVE_BYTES = 48;
 
 export function valueBytes(value: Value): number {
   return typeof value === 'string' ? textBytes(value) : value.memoryBytes;

@@ -9,10 +9,10 @@ import type { KeyEntry } from './entry.ts';
 import type { Hasher } from './hasher.ts';
 
 /**
- * Returns the first entry in the bucket of each key, which is usually the key's own, and loads its key. `dictOf`
+ * Returns the first or second entry in the bucket of each key, which is usually the key's own, and loads its key. `dictOf`
  * returns the Dict for the key at an index.
  */
-export function firstEntries<E extends DictEntry<E>>(
+export function likelyEntries<E extends DictEntry<E>>(
   hasher: Hasher,
   keys: readonly string[],
   dictOf: (place: number) => Dict<E> | undefined,
@@ -23,6 +23,12 @@ export function firstEntries<E extends DictEntry<E>>(
   for (const dict of dicts) if (dict !== undefined) loaded ^= dict.size;
   const entries = dicts.map((dict, place) => dict?.first(hashes[place] as number));
   for (const entry of entries) if (entry !== undefined) loaded ^= entry.hash;
+  for (let place = 0; place < entries.length; place++) {
+    const entry = entries[place];
+    if (entry === undefined || entry.hash === hashes[place]) continue;
+    entries[place] = entry.next;
+    loaded ^= entry.next?.hash ?? 0;
+  }
   for (const entry of entries) if (entry !== undefined) loaded ^= entry.key.length;
   hasher.loaded ^= loaded;
   return entries;

@@ -8,7 +8,7 @@ import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type ChainLengths, Dict } from './dict.ts';
 import type { KeyEntry } from './entry.ts';
 import type { Hasher } from './hasher.ts';
-import { firstEntries, prefetchValues } from './prefetch.ts';
+import { likelyEntries, prefetchValues } from './prefetch.ts';
 import { precomputeSlots, slotOf } from './slot-of.ts';
 import { WeightedChoice } from './weighted-choice.ts';
 
@@ -44,7 +44,7 @@ export class Store {
     const hasher = this.#hasher;
     const dicts = this.#dicts;
     const slots = this.#slotted ? precomputeSlots(keys) : undefined;
-    const entries = firstEntries(hasher, keys, (place) => dicts[slots?.[place] ?? 0]);
+    const entries = likelyEntries(hasher, keys, (place) => dicts[slots?.[place] ?? 0]);
     prefetchValues(hasher, entries, members);
   }
 

@@ -2,7 +2,7 @@
  * Parses complete multibulk requests on a fast path, several at a time, so that their keys can be prefetched together.
  * Leaves incomplete, unusual and invalid requests to request-parser.ts.
  */
-import type { TextCache } from '../../core/text-cache.ts';
+import { type TextCache, textLike } from '../../core/text-cache.ts';
 
 /**
  * Called with the requests that were read together, before the first is returned. Some of them may never be executed.
@@ -12,28 +12,29 @@ export type ReadAheadListener = (requests: readonly (readonly string[])[]) => vo
 /** Maximum number of requests to read together. */
 const MAX_READ_AHEAD = 16;
 
-/** The argument that is a key in most requests. Keys rarely repeat, so they are not looked up in the cache. */
+/** The argument that is a key in most requests. Keys are too many for the cache, but pipelines often repeat one. */
 const KEY = 1;
 
 const CR = 13;
 const DOLLAR = 36;
 const ZERO = 48;
 
-/** Creates an array with exactly `count` elements in the common cases; growing it with push would over-allocate. */
-export function makeArgs(count: number): string[] {
+/**
+ * Creates an array with exactly `count` elements in the common cases; growing it with push would over-allocate. `blank`
+ * is a parameter because V8 shares the elements of a constant literal, and copies them slowly at the first write.
+ */
+export function makeArgs(count: number, blank = ''): string[] {
   switch (count) {
-    case 1:
-      return [''];
     case 2:
-      return ['', ''];
+      return [blank, blank];
     case 3:
-      return ['', '', ''];
+      return [blank, blank, blank];
     case 4:
-      return ['', '', '', ''];
+      return [blank, blank, blank, blank];
     case 5:
-      return ['', '', '', '', ''];
+      return [blank, blank, blank, blank, blank];
     default:
-      return [];
+      return [blank];
   }
 }
 
@@ -73,7 +74,7 @@ export class PlainRequests {
       if (this.#next === this.#requests.length) this.discard();
       return request;
     }
-    const request = this.#read(bytes, at, end);
+    const request = this.#read(bytes, at, end, '');
     this.takenTo = this.#readTo;
     if (request !== undefined && this.#readTo < end && this.#onReadAhead !== undefined)
       this.#readAhead(request, bytes, end, this.#onReadAhead);
@@ -84,7 +85,7 @@ export class PlainRequests {
     const requests = [first];
     const ends = [this.#readTo];
     while (requests.length < MAX_READ_AHEAD && this.#readTo < end) {
-      const request = this.#read(bytes, this.#readTo, end);
+      const request = this.#read(bytes, this.#readTo, end, first[KEY] ?? '');
       if (request === undefined) break;
       requests.push(request);
       ends.push(this.#readTo);
@@ -95,7 +96,7 @@ export class PlainRequests {
     if (requests.length > 1) listener(requests);
   }
 
-  #read(bytes: Buffer, from: number, end: number): string[] | undefined {
+  #read(bytes: Buffer, from: number, end: number, likelyKey: string): string[] | undefined {
     const texts = this.#texts;
     let at = from + 2;
     let count = (bytes[at - 1] as number) - ZERO;
@@ -121,7 +122,7 @@ export class PlainRequests {
       const start = at + 2;
       const stop = start + length;
       if (bytes[at] !== CR || stop + 2 > end) return undefined;
-      args[i] = i === KEY ? bytes.latin1Slice(start, stop) : texts.text(bytes, start, stop);
+      args[i] = i === KEY ? textLike(likelyKey, bytes, start, stop) : texts.text(bytes, start, stop);
       at = stop + 2;
     }
     this.#readTo = at;

@@ -51,7 +51,7 @@ export interface ConnectionHost {
   readonly tracking: Tracking;
   readonly messagesFollowReplies: boolean;
   readonly sharesQueryBuffer: boolean;
-  readonly logsVerbose: boolean;
+  logsVerbose(): boolean;
   readonly slotUsage: SlotUsage;
   readonly largeCommands: { readonly request: SizeLog; readonly reply: SizeLog };
 }
@@ -101,7 +101,7 @@ export class Connection extends Client implements Reader {
     this.recount();
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('error', (reason) => {
-      if (host.logsVerbose) host.log('verbose', `Reading from client: ${tlsErrorText(reason)}`);
+      if (host.logsVerbose()) host.log('verbose', `Reading from client: ${tlsErrorText(reason)}`);
     });
     socket.on('drain', () => this.recount());
     socket.on('close', () => this.#finish());
@@ -348,7 +348,7 @@ export class Connection extends Client implements Reader {
   }
 
   #protocolError(text: string): void {
-    if (this.#host.logsVerbose) logProtocolError(this.#host, this, this.#parser);
+    if (this.#host.logsVerbose()) logProtocolError(this.#host, this, this.#parser);
     this.#output.append(error(`ERR ${text}`));
     this.#host.stats.errorReplies++;
     const { errors } = this.#host.stats;

@@ -17,7 +17,7 @@ export class CallTimer {
   /** Unix time minus monotonic time. */
   #wallOffsetMs = 0;
   /** Brief commands since the mark, grouped by consecutive calls of the same command. */
-  readonly #run: { stats: CommandStats; count: number }[] = [];
+  #run: { stats: CommandStats; count: number }[] = [];
   #runCount = 0;
 
   constructor(clock: Clock) {
@@ -49,7 +49,7 @@ export class CallTimer {
     if (this.#runCount === 0) return;
     const share = this.#elapsed() / this.#runCount;
     for (const { stats, count } of this.#run) this.record(stats, share, count);
-    this.#run.length = 0;
+    this.#run = [];
     this.#runCount = 0;
   }
 

@@ -24,13 +24,13 @@ const briefMicroseconds = 1000;
 /** Receives events of commands for MONITOR, the slow log and LATENCY. */
 export interface Observer {
   /** True if a client runs MONITOR. */
-  readonly monitoring: boolean;
+  monitoring(): boolean;
   monitor(session: Session, argv: readonly string[]): void;
   /** Threshold of the slow log in microseconds; Infinity disables it. */
-  readonly slowFromMicroseconds: number;
+  slowFromMicroseconds(): number;
   slow(session: Session, argv: readonly string[], microseconds: number): void;
   /** Threshold of LATENCY events in microseconds; Infinity disables them. */
-  readonly delayFromMicroseconds: number;
+  delayFromMicroseconds(): number;
   delay(event: string, microseconds: number): void;
 }
 
@@ -287,9 +287,9 @@ export class Caller {
     else command.stats.microseconds += microseconds;
     if (this.#slotUsage.enabled) this.#slotUsage.served(session, microseconds);
     const { observer } = this.#deps;
-    if (microseconds >= observer.slowFromMicroseconds)
+    if (microseconds >= observer.slowFromMicroseconds())
       observer.slow(session, wait.argv, Math.trunc(microseconds));
-    if (microseconds >= observer.delayFromMicroseconds) observer.delay('command-unblocking', microseconds);
+    if (microseconds >= observer.delayFromMicroseconds()) observer.delay('command-unblocking', microseconds);
     return reply;
   }
 
@@ -331,7 +331,9 @@ export class Caller {
   #updateSkipTiming(): void {
     const { observer } = this.#deps;
     this.#skipTiming =
-      !observer.monitoring && !this.#slotUsage.enabled && observer.slowFromMicroseconds >= briefMicroseconds;
+      !observer.monitoring() &&
+      !this.#slotUsage.enabled &&
+      observer.slowFromMicroseconds() >= briefMicroseconds;
   }
 
   /** Updates the command's statistics, the slow log, LATENCY and MONITOR. */
@@ -348,13 +350,13 @@ export class Caller {
     else this.timer.record(command.stats, microseconds);
     if (this.#slotUsage.enabled && this.#depth === 0) this.#slotUsage.took(microseconds);
     const observer = this.#deps.observer;
-    if (microseconds >= observer.delayFromMicroseconds)
+    if (microseconds >= observer.delayFromMicroseconds())
       observer.delay((command.bits & flagBits.fast) !== 0 ? 'fast-command' : 'command', microseconds);
     const slow =
-      microseconds >= observer.slowFromMicroseconds && (command.bits & flagBits.skip_slowlog) === 0;
-    if (!observer.monitoring && !slow) return;
+      microseconds >= observer.slowFromMicroseconds() && (command.bits & flagBits.skip_slowlog) === 0;
+    if (!observer.monitoring() && !slow) return;
     const shown = redact(argv, redacted);
-    if (observer.monitoring && (command.bits & (flagBits.skip_monitor | flagBits.admin)) === 0)
+    if (observer.monitoring() && (command.bits & (flagBits.skip_monitor | flagBits.admin)) === 0)
       observer.monitor(session, shown);
     if (slow && !blocked) observer.slow(session, shown, Math.trunc(microseconds));
   }

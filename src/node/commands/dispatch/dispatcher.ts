@@ -98,11 +98,13 @@ export class Dispatcher {
     const keys: string[] = [];
     const members: string[] = [];
     for (const argv of requests) {
-      const index = this.#parts.commands.lookup(argv)?.likelyKeyIndex ?? 0;
+      const command = this.#parts.commands.lookup(argv);
+      const index = command?.likelyKeyIndex ?? 0;
       const key = index > 0 ? argv[index] : undefined;
       if (key === undefined) continue;
       keys.push(key);
-      members.push(argv[index + 1] ?? '');
+      // A member follows the key, or in a sorted set its score.
+      members.push(argv[command?.group === 'sorted-set' ? argv.length - 1 : index + 1] ?? '');
     }
     if (keys.length > 1) session.db.prefetch(keys, members);
   }

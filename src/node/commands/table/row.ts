@@ -129,18 +129,18 @@ export interface CommandRow<C = Context> {
   readonly categories: readonly AclCategory[];
   readonly keySpecs: readonly KeySpec[];
   /** Returns the keys if the key specs cannot find them (MIGRATE, SORT) or their flags vary (SET with GET). */
-  readonly getKeys?: (argv: readonly string[]) => readonly (number | KeyReference)[];
+  readonly getKeys?: ((argv: readonly string[]) => readonly (number | KeyReference)[]) | undefined;
   /** Returns the flags for these arguments if a script declares them (bits of table.ts). */
-  readonly bitsOf?: (scripts: ScriptCalls, argv: readonly string[], bits: number) => number;
+  readonly bitsOf?: ((scripts: ScriptCalls, argv: readonly string[], bits: number) => number) | undefined;
   readonly summary: string;
   readonly since: Since;
   readonly group: string;
-  readonly complexity?: string;
+  readonly complexity?: string | undefined;
   /** The module of Redis that has the command. Its name is in upper case there. */
-  readonly module?: string;
-  readonly tips?: readonly string[];
+  readonly module?: string | undefined;
+  readonly tips?: readonly string[] | undefined;
   /** Undefined for a container that cannot be called without a subcommand. */
-  readonly handler?: Handler<C>;
+  readonly handler?: Handler<C> | undefined;
   readonly subcommands?: readonly CommandRow<C>[] | undefined;
 }
 

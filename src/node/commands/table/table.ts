@@ -117,8 +117,22 @@ function compile(base: AnyCommandRow, container: Command | undefined, release: R
   if (row.module !== undefined) bits |= flagBits.module;
   const subcommands: Command[] = [];
   const { subcommands: children } = row;
-  const command: Command = {
-    ...row,
+  // Lists every field, so that all commands have one shape in V8. With a spread, each access would be a lookup.
+  const command: Required<Command> = {
+    name: row.name,
+    arity: row.arity,
+    flags: row.flags,
+    categories: row.categories,
+    keySpecs: row.keySpecs,
+    getKeys: row.getKeys,
+    bitsOf: row.bitsOf,
+    summary: row.summary,
+    since: row.since,
+    group: row.group,
+    complexity: row.complexity,
+    module: row.module,
+    tips: row.tips,
+    handler: row.handler,
     fullName,
     bits,
     keyIndex: singleKeyIndex(row),

@@ -3,6 +3,7 @@
  * JavaScript functions to Lua and raises Lua errors.
  * Source: the Lua 5.1 reference manual, "The Application Program Interface" and "The Auxiliary Library".
  */
+import { TextCache } from '../../../core/text-cache.ts';
 import {
   asWasmFunction,
   instantiateLua,
@@ -52,6 +53,7 @@ export class LuaVm {
   readonly #scratch: number;
   readonly #lengthAddress: number;
   readonly #record: number;
+  readonly #texts = new TextCache();
   readonly #constants = new Map<string, number>();
   readonly #functions = new Map<LuaFunction, number>();
 
@@ -74,7 +76,7 @@ export class LuaVm {
   }
 
   get memoryBytes(): number {
-    return this.api.memory.buffer.byteLength;
+    return this.bytes.length;
   }
 
   /** Memory used by Lua values. */
@@ -180,7 +182,7 @@ export class LuaVm {
   #slice(address: number): string {
     const { bytes } = this;
     const length = bytes.readUInt32LE(this.#lengthAddress);
-    return bytes.latin1Slice(address, address + length);
+    return this.#texts.text(bytes, address, address + length);
   }
 
   /** Returns a string argument. Raises Lua's error for other types. */

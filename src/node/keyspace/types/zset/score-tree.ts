@@ -69,8 +69,13 @@ class Leaf<E extends Scored> {
     return entries.length > NODE_SIZE ? new Leaf(entries.splice(NODE_SIZE / 2)) : undefined;
   }
 
+  /** Searches by identity, which loads none of the other entries from memory. */
   remove(entry: E): void {
-    this.entries.splice(this.#placeOf(entry.score, entry.key), 1);
+    const { entries } = this;
+    const place = entries.indexOf(entry);
+    if (place < 0) throw new Error('remove needs an entry of the tree');
+    for (let at = place + 1; at < entries.length; at++) entries[at - 1] = entries[at] as E;
+    entries.pop();
   }
 
   countBefore(isBefore: IsBefore): number {
@@ -285,7 +290,7 @@ export class ScoreTree<E extends Scored> {
     if (right !== undefined) this.#root = new Branch<E>([this.#root, right]);
   }
 
-  /** The entry must exist and have the same score as when it was inserted. */
+  /** The entry must be the object that was inserted, with the same score. */
   remove(entry: E): void {
     this.#root.remove(entry);
     while (this.#root instanceof Branch && this.#root.onlyChild !== undefined)
