@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['test/**/*.test.ts'],
-    setupFiles: ['test/helpers/private-state.ts'],
+    setupFiles: ['test/helpers/private-state.ts', 'test/helpers/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.

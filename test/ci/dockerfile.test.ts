@@ -30,7 +30,11 @@ it('the Dockerfile installs trib and starts a healthy cluster', async () => {
   try {
     await shell(`npm pack --ignore-scripts --pack-destination ${context} && cp -r scripts ${context}`, root);
     const port = await firstOfFreePorts();
-    const env = { PORT: String(port), npm_config_prefer_offline: 'true' };
+    const env = {
+      PORT: String(port),
+      npm_config_prefer_offline: 'true',
+      NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '',
+    };
     let entryPoint: string[] = [];
     let healthCheck = '';
     for (const line of readFileSync(join(root, 'Dockerfile'), 'utf8').split('\n')) {

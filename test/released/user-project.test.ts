@@ -71,7 +71,10 @@ for (const { title, create, skips } of sources)
     beforeAll(async () => {
       cpSync(join(import.meta.dirname, 'project'), project, { recursive: true });
       const source = await create(dir);
-      await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', source], { cwd: project });
+      await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', source], {
+        cwd: project,
+        env: { NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '' },
+      });
     }, installTimeoutMs);
     afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
