@@ -4,9 +4,9 @@
 import { dirname, join } from 'node:path';
 import { programOf } from '../test/helpers/engines.ts';
 import { type Servers, startServers } from '../test/helpers/servers.ts';
-import { fillSlots, idsOf, untilAgreed, untilOk } from './clusters.ts';
+import { expectFilled, fillSlots, idsOf, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
-import { sixMasters } from './rebalance.ts';
+import { fillings, sixMasters } from './rebalance.ts';
 
 const valkeyCli = join(dirname(programOf('valkey-9')), 'valkey-cli');
 const byValkeyCli = '--cluster-use-atomic-slot-migration';
@@ -61,6 +61,7 @@ async function pairTimes(): Promise<Times> {
       [from, to] = [to, from];
       await untilAgreed(servers.nodes.map(({ port }) => port));
     }
+    await expectFilled(servers, [filling]);
     return times;
   } finally {
     await servers.stop();
@@ -89,6 +90,8 @@ async function rebalanceTimes(): Promise<Times> {
               ...['--cluster', 'rebalance', seed, '--cluster-use-empty-masters', byValkeyCli],
             ]),
       );
+      await untilAgreed(servers.nodes.map(({ port }) => port));
+      await expectFilled(servers, fillings);
     } finally {
       await servers.stop();
     }

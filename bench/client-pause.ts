@@ -1,10 +1,11 @@
 /** Measures the longest pause of a client of the source while slots are moved. */
 import { keySlot } from '../src/protocol/slots/key-slot.ts';
-import { fillSlots, idsOf, threeMasters } from './clusters.ts';
+import { expectFilled, fillSlots, idsOf, threeMasters } from './clusters.ts';
 import { median, type Row, rounds, timeCommand } from './measure.ts';
 import { pauseRow, watchPauses } from './pause-watch.ts';
 
 const slots = 1000;
+const filling = { firstSlot: 0, slots, keysEach: 61, bytesEach: 100 };
 
 type Reshard = (seed: string, from: string, to: string) => void;
 
@@ -26,7 +27,7 @@ async function longestPauseMs(reshard: Reshard | undefined): Promise<number> {
   try {
     const [a = '', b = ''] = await idsOf(servers);
     const port = servers.nodes[0]?.port ?? 0;
-    await fillSlots(port, { firstSlot: 0, slots, keysEach: 61, bytesEach: 100 });
+    await fillSlots(port, filling);
     // Use a key of the source in a slot that is not moved.
     const key = Array.from({ length: 1000 }, (_, index) => String(index)).find((text) => {
       const slot = keySlot(text);
@@ -35,7 +36,9 @@ async function longestPauseMs(reshard: Reshard | undefined): Promise<number> {
     const watch = await watchPauses(port, key ?? '');
     if (reshard === undefined) await new Promise((resolve) => setTimeout(resolve, 1000));
     else reshard(servers.addresses[0] ?? '', a, b);
-    return await watch.end();
+    const pauseMs = await watch.end();
+    await expectFilled(servers, [filling]);
+    return pauseMs;
   } finally {
     await servers.stop();
   }

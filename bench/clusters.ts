@@ -1,4 +1,6 @@
 /** Starts the clusters for the benchmarks: masters of redis-server with known keys. */
+import { ownLineOf } from '../src/execute/cluster-nodes.ts';
+import { SlotSet } from '../src/protocol/slots/slot-set.ts';
 import { parseNodes } from '../src/protocol/text/nodes.ts';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
 import { redisCli } from '../test/helpers/run.ts';
@@ -53,6 +55,9 @@ export interface Filling {
   readonly bytesEach: number;
 }
 
+const keysOf = (tag: string | undefined, count: number): string[] =>
+  Array.from({ length: count }, (_, index) => `{${tag}}:${index}`);
+
 /** Writes keys into the slots, on their owner at `port`. */
 export async function fillSlots(port: number, filling: Filling): Promise<void> {
   const tags = slotTags();
@@ -60,16 +65,35 @@ export async function fillSlots(port: number, filling: Filling): Promise<void> {
   const value = 'x'.repeat(bytesEach);
   const connection = await RawConnection.open(port);
   for (let slot = firstSlot; slot < firstSlot + slots; slot++) {
-    const commands = Array.from({ length: keysEach }, (_, index) => [
-      'SET',
-      `{${tags[slot]}}:${index}`,
-      value,
-    ]);
+    const commands = keysOf(tags[slot], keysEach).map((key) => ['SET', key, value]);
     const replies = await connection.pipeline(commands);
     const refused = replies.find((reply) => String(reply) !== 'OK');
     if (refused !== undefined) throw new Error(`slot ${slot} could not be filled: ${String(refused)}`);
   }
   connection.close();
+}
+
+/** Throws unless the masters have exactly the keys and values of `fillSlots`, each on the owner of its slot. */
+export async function expectFilled({ nodes }: Servers, fillings: readonly Filling[]): Promise<void> {
+  const tags = slotTags();
+  let [right, stored] = [0, 0];
+  for (const { port } of nodes) {
+    const connection = await RawConnection.open(port);
+    const own = ownLineOf(parseNodes(await connection.text('CLUSTER', 'NODES')));
+    const owned = [...SlotSet.fromRanges(own?.slots ?? [])];
+    stored += Number(await connection.call('DBSIZE'));
+    for (const { firstSlot, slots, keysEach, bytesEach } of fillings) {
+      const value = 'x'.repeat(bytesEach);
+      for (const slot of owned.filter((one) => one >= firstSlot && one < firstSlot + slots)) {
+        const values = await connection.call('MGET', ...keysOf(tags[slot], keysEach));
+        if (Array.isArray(values)) right += values.filter((found) => String(found) === value).length;
+      }
+    }
+    connection.close();
+  }
+  const wanted = fillings.reduce((sum, { slots, keysEach }) => sum + slots * keysEach, 0);
+  if (right !== wanted || stored !== wanted)
+    throw new Error(`${right} of ${wanted} keys are right, and the masters have ${stored}`);
 }
 
 /** Time that the servers have spent in MIGRATE. */

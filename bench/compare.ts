@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { fillSlots, idsOf, threeMasters, untilAgreed } from './clusters.ts';
+import { expectFilled, fillSlots, idsOf, threeMasters, untilAgreed } from './clusters.ts';
 import { fasterRow, median, type Row, rounds, timeAlternately, timeCommand } from './measure.ts';
 import { speedRows } from './node-speed.ts';
 import { startPlain } from './plain-server.ts';
@@ -53,10 +53,7 @@ async function reshardRows(roots: Roots): Promise<Row[]> {
       [from, to] = [to, from];
       await untilAgreed(servers.nodes.map(({ port }) => port));
     }
-    await expectKeys(
-      servers.nodes.map(({ port }) => port),
-      filling.slots * filling.keysEach,
-    );
+    await expectFilled(servers, [filling]);
     return [
       fasterRow('trib --version', version, oldVersion, GOAL),
       fasterRow('trib check of three nodes', check, oldCheck, GOAL),
@@ -65,16 +62,6 @@ async function reshardRows(roots: Roots): Promise<Row[]> {
   } finally {
     await servers.stop();
   }
-}
-
-async function expectKeys(ports: readonly number[], wanted: number): Promise<void> {
-  let found = 0;
-  for (const port of ports) {
-    const connection = await RawConnection.open(port);
-    found += Number(await connection.call('DBSIZE'));
-    connection.close();
-  }
-  if (found !== wanted) throw new Error(`there are ${found} keys instead of ${wanted}`);
 }
 
 function upRow(roots: Roots): Row {
@@ -115,7 +102,8 @@ async function bytesPerKey(root: string): Promise<number> {
       await connection.pipeline(names.map((name) => ['SET', name, `v${name.slice(1)}`]));
     }
     const after = await usedBytes();
-    await expectKeys([server.port], keys);
+    const found = await connection.call('DBSIZE');
+    if (found !== keys) throw new Error(`there are ${found} keys instead of ${keys}`);
     connection.close();
     return (after - before) / keys;
   } finally {

@@ -3,17 +3,17 @@ import type { TestEngine } from '../test/helpers/engines.ts';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
 import { redisCli } from '../test/helpers/run.ts';
 import { type Servers, startServers } from '../test/helpers/servers.ts';
-import { fillSlots, untilAgreed, untilOk } from './clusters.ts';
+import { expectFilled, fillSlots, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
 import { pauseRow, watchPauses } from './pause-watch.ts';
 
 /** 300,000 keys: 19 in each of the first slots, 18 in the others. */
-const fillings = [
+export const fillings = [
   { master: 0, firstSlot: 0, slots: 5088, keysEach: 19 },
   { master: 0, firstSlot: 5088, slots: 373, keysEach: 18 },
   { master: 1, firstSlot: 5461, slots: 5462, keysEach: 18 },
   { master: 2, firstSlot: 10923, slots: 5461, keysEach: 18 },
-];
+].map((filling) => ({ ...filling, bytesEach: 100 }));
 
 /** Starts three masters with all slots and keys, and three without slots. */
 export async function sixMasters(engine: TestEngine = 'redis-server'): Promise<Servers> {
@@ -24,7 +24,7 @@ export async function sixMasters(engine: TestEngine = 'redis-server'): Promise<S
     if (made.code !== 0) throw new Error(made.stdout);
     await untilOk({ ...servers, nodes: servers.nodes.slice(0, 3) });
     for (const { master, ...filling } of fillings) {
-      await fillSlots(servers.nodes[master]?.port ?? 0, { ...filling, bytesEach: 100 });
+      await fillSlots(servers.nodes[master]?.port ?? 0, filling);
     }
     for (const { port } of servers.nodes.slice(3)) {
       const connection = await RawConnection.open(port);
@@ -59,6 +59,7 @@ export async function rebalanceRows(): Promise<Row[]> {
           : timeCommand('redis-cli', ['--cluster', 'rebalance', seed, '--cluster-use-empty-masters']);
       times[run % 2]?.push(tookMs);
       pauses[run % 2]?.push(await watch.end());
+      await expectFilled(servers, fillings);
     } finally {
       await servers.stop();
     }

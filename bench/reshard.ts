@@ -1,5 +1,5 @@
 /** Compares reshards with redis-cli, on three masters of redis-server. */
-import { fillSlots, idsOf, migrateMs, threeMasters, untilAgreed } from './clusters.ts';
+import { expectFilled, fillSlots, idsOf, migrateMs, threeMasters, untilAgreed } from './clusters.ts';
 import { fasterRow, median, migrateRow, type Row, rounds, timeCommand } from './measure.ts';
 
 interface Times {
@@ -31,6 +31,7 @@ async function reshardTimes(slots: number, keysEach: number): Promise<Times> {
         await untilAgreed(servers.nodes.map(({ port }) => port));
       }
     }
+    await expectFilled(servers, keysEach > 0 ? [filling] : []);
     return {
       tools: [median(times[0]), median(times[1]), median(times[2])],
       migrateMs: median(migrate),
@@ -76,13 +77,19 @@ async function reshardFromAllTimes(slots: number, keysEach: number): Promise<[nu
       const [seed = ''] = servers.addresses;
       const [, , target = ''] = await idsOf(servers);
       // Each source gives its lowest slots, about half of the total, so fill slightly more than that.
-      for (const [index, firstSlot] of [0, 5461].entries()) {
-        const filling = { firstSlot, slots: slots / 2 + 5, keysEach, bytesEach: 100 };
+      const fillings = [0, 5461].map((firstSlot) => ({
+        firstSlot,
+        slots: slots / 2 + 5,
+        keysEach,
+        bytesEach: 100,
+      }));
+      for (const [index, filling] of fillings.entries()) {
         await fillSlots(servers.nodes[index]?.port ?? 0, filling);
       }
       const which = run % times.length;
       const tool = reshardTools(seed, slots)[which];
       if (tool !== undefined) times[which]?.push(tool('all', target));
+      await expectFilled(servers, fillings);
     } finally {
       await servers.stop();
     }

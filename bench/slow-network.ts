@@ -3,14 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
 import { type Servers, startServers } from '../test/helpers/servers.ts';
-import { fillSlots, migrateMs, untilAgreed, untilOk } from './clusters.ts';
+import { expectFilled, fillSlots, migrateMs, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, migrateRow, type Row, rounds, timeCommand } from './measure.ts';
 import { pauseRow, watchPauses } from './pause-watch.ts';
 
 const delayMs = 1;
 const slots = 500;
 const keysEach = 61;
-const bytesEach = 100;
+const filling = { firstSlot: 0, slots, keysEach, bytesEach: 100 };
 
 export async function slowNetworkRows(): Promise<Row[]> {
   const servers = await startServers(['redis-server', 'redis-server', 'redis-server']);
@@ -27,8 +27,9 @@ export async function slowNetworkRows(): Promise<Row[]> {
     const addresses = ports.map((port) => `127.0.0.1:${port}`);
     timeCommand('redis-cli', ['--cluster', 'create', ...addresses, '--cluster-yes']);
     await untilOk(servers);
-    await fillSlots(servers.nodes[0]?.port ?? 0, { firstSlot: 0, slots, keysEach, bytesEach });
+    await fillSlots(servers.nodes[0]?.port ?? 0, filling);
     const { times, migrate, pauses, idleMs } = await reshardTimes(servers, addresses[0] ?? '');
+    await expectFilled(servers, [filling]);
     const roundTrip = `${(await roundTripMs(ports[0] ?? 0)).toFixed(1)} ms`;
     const name = `reshard ${slots} slots x ${keysEach} keys, a round trip taking ${roundTrip}`;
     const [ours = 0, theirs = 0, piped = 0] = times.map(median);
