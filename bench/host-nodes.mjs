@@ -15,7 +15,8 @@ for (let index = 0; index < Number(process.argv[2]); index++) {
         save: '""',
         dir,
         'cluster-enabled': 'yes',
-        'cluster-node-timeout': '15000',
+        // Each node has a hundredth of a core, and needs longer than the usual 15 s to accept all its links.
+        'cluster-node-timeout': '120000',
         'cluster-config-file': `nodes-${index}.conf`,
       },
     }),

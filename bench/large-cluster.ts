@@ -1,6 +1,6 @@
 /**
- * Measures a cluster of 100 bundled nodes. Every node is connected to every other, all on this machine. Many systems
- * limit a process to 20,000 open files, so the nodes are spread over two processes.
+ * Measures a cluster of 200 bundled nodes. Every node is connected to every other, all on this machine. Many systems
+ * limit a process to 20,000 open files, so the nodes are spread over five processes.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,8 +8,8 @@ import { create } from '../src/operations/create/run.ts';
 import { until } from '../test/helpers/servers.ts';
 import { fasterRow, type Row, timeAlternately, timeCommand } from './measure.ts';
 
-const processes = 2;
-const nodesEach = 50;
+const processes = 5;
+const nodesEach = 40;
 
 interface HostedNodes {
   readonly ports: readonly number[];
@@ -39,7 +39,7 @@ export async function largeClusterRows(): Promise<Row[]> {
     for (let index = 0; index < processes; index++) hosts.push(await hostNodes());
     const nodes = hosts.flatMap(({ ports }) => ports.map((port) => ({ host: '127.0.0.1', port })));
     const seed = `127.0.0.1:${nodes[0]?.port}`;
-    for await (const event of create({ nodes, replicas: 0, joinTimeoutMs: 120_000 })) {
+    for await (const event of create({ nodes, replicas: 0, joinTimeoutMs: 240_000 })) {
       if (event.type === 'finished' && event.outcome !== 'done') throw new Error('the cluster was not made');
     }
     await until(async () => passes(seed), 'a clean check', 60_000);

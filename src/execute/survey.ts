@@ -223,9 +223,10 @@ async function askAll(
 export async function askPatiently(
   pool: ClientPool,
   addresses: readonly Address[],
+  parser = new NodesParser(),
 ): Promise<readonly NodeView[] | string> {
   try {
-    return await Promise.all(addresses.map((address) => askNode(pool, address)));
+    return await Promise.all(addresses.map((address) => askNode(pool, address, { parser })));
   } catch (error) {
     const isTemporary = error instanceof ConnectionLost || isUnavailable(messageOf(error));
     if (!isTemporary) throw error;

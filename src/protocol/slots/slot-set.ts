@@ -109,14 +109,14 @@ export class SlotSet implements Iterable<number> {
   /** Returns the longest possible ranges in ascending order. */
   ranges(): SlotRange[] {
     const ranges: SlotRange[] = [];
+    if (this.#size === 0) return ranges;
+    const words = new Int32Array(this.bitmap.buffer);
     let first = -1;
-    for (let index = 0; index < SLOT_BITMAP_BYTES; index++) {
-      const byte = this.bitmap[index] as number;
-      // Most bytes continue a range or a gap.
-      if (byte === (first < 0 ? 0 : 0xff)) continue;
-      for (let bit = 0; bit < 8; bit++) {
-        const slot = index * 8 + bit;
-        const isSet = (byte & (1 << bit)) !== 0;
+    for (let index = 0; index < words.length; index++) {
+      // Most words continue a range or a gap.
+      if (words[index] === (first < 0 ? 0 : -1)) continue;
+      for (let slot = index * 32; slot < (index + 1) * 32; slot++) {
+        const isSet = this.has(slot);
         if (isSet === first >= 0) continue;
         if (!isSet) ranges.push({ first, last: slot - 1 });
         first = isSet ? slot : -1;

@@ -12,6 +12,7 @@ import type { StepContext } from '../../execute/context.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
 
 const mostNodesInPairs = 16;
+const mostExtraPairs = 500;
 
 export async function meet({ nodes }: Meet, context: StepContext): Promise<'done'> {
   const pairs: [NodeRef, NodeRef][] = [];
@@ -42,6 +43,17 @@ export async function introduce(
       ),
     ),
   );
+}
+
+/**
+ * Like `introduce`, for pairs that gossip would connect too. Each MEET opens a connection, and thousands at once keep a
+ * large cluster from answering its PINGs.
+ */
+export function introduceSome(
+  pairs: readonly (readonly [NodeRef, NodeRef])[],
+  context: StepContext,
+): Promise<void> {
+  return introduce(pairs.slice(0, mostExtraPairs), context);
 }
 
 async function meetCommand({ address, busPort }: NodeRef, client: NodeClient): Promise<Command> {

@@ -3,14 +3,15 @@
  * to the bus port. On timeout, the error lists which node cannot reach which port.
  */
 import { isIP } from 'node:net';
-import type { NodeView } from '../../cluster/topology.ts';
+import { lineIn, type NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll, type StepContext } from '../../execute/context.ts';
 import { askNode } from '../../execute/survey.ts';
 import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { introduce } from './run.ts';
+import { introduceSome } from './run.ts';
 
 /** A missing link between two nodes, and the state of the connection. */
 interface MissingLink {
@@ -23,7 +24,7 @@ interface MissingLink {
 const repeatAfterMs = 1000;
 
 export async function waitJoined(step: WaitJoined, context: StepContext): Promise<'done'> {
-  let repeats = 0;
+  let nextRepeatMs = repeatAfterMs;
   await poll(
     context,
     async (elapsedMs) => {
@@ -31,9 +32,9 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
       const [example] = missing;
       if (example === undefined) return undefined;
       context.emit({ type: 'waiting', missing: missing.length, example: sentence(example) });
-      if (elapsedMs > repeatAfterMs * (repeats + 1)) {
-        repeats++;
-        await introduce(
+      if (elapsedMs > nextRepeatMs) {
+        nextRepeatMs = elapsedMs + repeatAfterMs;
+        await introduceSome(
           missing.filter(({ why }) => why === 'unknown').map(({ from, to }) => [from, to] as const),
           context,
         );
@@ -46,16 +47,18 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
 }
 
 async function missingLinks(nodes: readonly NodeRef[], context: StepContext): Promise<MissingLink[]> {
-  const views = await Promise.all(nodes.map(({ address }) => askNode(context.pool, address)));
+  const parser = new NodesParser();
+  const views = await Promise.all(nodes.map(({ address }) => askNode(context.pool, address, { parser })));
   return views.flatMap((view, index) => missingIn(view, nodes[index] as NodeRef, nodes));
 }
 
-function missingIn({ lines }: NodeView, from: NodeRef, nodes: readonly NodeRef[]): MissingLink[] {
+function missingIn(view: NodeView, from: NodeRef, nodes: readonly NodeRef[]): MissingLink[] {
+  const handshakes = view.lines.filter(({ flags }) => flags.includes('handshake'));
   return nodes.flatMap((to): MissingLink[] => {
     if (to.id === from.id) return [];
-    const line = lines.find(({ id }) => id === to.id);
+    const line = lineIn(view, to.id);
     if (line !== undefined) return line.linkState === 'connected' ? [] : [{ from, to, why: 'disconnected' }];
-    const handshake = lines.some((seen) => seen.flags.includes('handshake') && isAt(seen, to));
+    const handshake = handshakes.some((seen) => isAt(seen, to));
     return [{ from, to, why: handshake ? 'handshake' : 'unknown' }];
   });
 }

@@ -5,20 +5,18 @@
  * once, so in a new cluster nodes with outdated views get one. In a running cluster this is not done, since it costs
  * a connection; there a node that takes slots announces them itself.
  */
-import { allAgreeAboutSlots, type NodeView, slotSignature } from '../../cluster/topology.ts';
+import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll, type StepContext } from '../../execute/context.ts';
 import { askPatiently } from '../../execute/survey.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { introduce } from '../meet/run.ts';
+import { NodesParser } from '../../protocol/text/many-nodes.ts';
+import { introduceSome } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
-/** In a large cluster gossip has to do the rest. */
-const mostNudges = 500;
 
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<'done' | 'already'> {
   let rounds = 0;
@@ -44,7 +42,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
         nudged = true;
         // A node that does not know the other may have been told to forget it, and a MEET would add it again.
         const acquainted = outdated.filter(([told, other]) => knows(views, other, told));
-        await introduce(acquainted.slice(0, mostNudges), context);
+        await introduceSome(acquainted, context);
       }
       const [told, viewer] = example;
       const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;
@@ -67,7 +65,8 @@ async function queryRelevant(
   readonly nodes: readonly NodeRef[];
   readonly answers: readonly (readonly NodeView[] | string)[];
 }> {
-  const asked = nodes.map((node) => ({ node, answer: askPatiently(pool, [node.address]) }));
+  const parser = new NodesParser();
+  const asked = nodes.map((node) => ({ node, answer: askPatiently(pool, [node.address], parser) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
   const first = await Promise.any(
     asked.map(async ({ answer }) => {
@@ -101,12 +100,12 @@ function outdatedPairs(views: readonly NodeView[], { nodes, roles }: WaitAgreeme
 
 function knows(views: readonly NodeView[], node: NodeRef, other: NodeRef): boolean {
   const view = views.find(({ id }) => id === node.id);
-  return view?.lines.some(({ id }) => id === other.id) === true;
+  return view !== undefined && lineIn(view, other.id) !== undefined;
 }
 
 /** What a view reports about a node, in comparable form. */
 function summaryOf(view: NodeView | undefined, id: string, roles: boolean): string {
-  const line: NodeLine | undefined = view?.lines.find((candidate) => candidate.id === id);
+  const line = view && lineIn(view, id);
   if (line === undefined) return '';
   return `${slotSignature([line])} ${roles ? (line.masterId ?? '') : ''}`;
 }

@@ -83,6 +83,24 @@ describe.each(seeds)('a simulated cluster (seed %i)', (seed) => {
     simulation.runUntil(() => allNodesConnected(simulation), 'both sides');
   });
 
+  it('introduces a node to a large cluster by gossip, without a packet to every node', () => {
+    const simulation = new Simulation(seed, 41);
+    const [first, newcomer] = [simulation.node(0), simulation.node(40)];
+    const members = simulation.nodes.slice(0, 40);
+    for (const member of members.slice(1)) first.meet(member);
+    simulation.runUntil(() => members.every(({ state }) => state.nodeCount === 40), 'forty nodes');
+    simulation.run(1000);
+    const unaskedPongs = (): number => {
+      const { sent, received } = first.core.stats;
+      const [pings = 0, , meets = 0] = received;
+      return (sent[1] ?? 0) - pings - meets;
+    };
+    const before = unaskedPongs();
+    first.meet(newcomer);
+    simulation.runUntil(() => allNodesConnected(simulation), 'the newcomer');
+    expect(unaskedPongs() - before).toBeLessThan(5);
+  });
+
   it('resolves collisions of config epochs', () => {
     const simulation = new Simulation(seed, 9);
     meetAll(simulation);

@@ -3,7 +3,6 @@
  * Source: Redis 7.0 cluster.c clusterGenNodeDescription, clusterGenNodesDescription, representClusterNodeFlags.
  */
 import { MESSAGE_TYPES, nodeFlag } from '../../../protocol/bus/wire.ts';
-import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import { formatNodeLine, type NodeFlag, type NodeLine } from '../../../protocol/text/nodes.ts';
 import type { BusCore, BusStats } from './bus-core.ts';
 import type { ClusterNode } from './cluster-node.ts';
@@ -67,12 +66,10 @@ export function nodesText(
 /** "name:value" each, without line breaks. */
 export function infoLines({ state, stats }: BusCore, withNewer: boolean): string[] {
   let [assigned, failing, suspected] = [0, 0, 0];
-  for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    const owner = state.owner(slot);
-    if (owner === undefined) continue;
-    assigned++;
-    if (owner.failed) failing++;
-    else if (owner.timedOut) suspected++;
+  for (const { slots, failed, timedOut } of state.nodes) {
+    assigned += slots.size;
+    if (failed) failing += slots.size;
+    else if (timedOut) suspected += slots.size;
   }
   return [
     `cluster_state:${state.ok ? 'ok' : 'fail'}`,

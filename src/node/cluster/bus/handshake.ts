@@ -11,6 +11,9 @@ import { ClusterNode } from './cluster-node.ts';
 import { broadcastPong, sendPing } from './compose.ts';
 import type { BusLink } from './link.ts';
 
+/** A larger cluster learns of new nodes by random gossip: a packet to all nodes after each handshake would flood it. */
+const MAX_NOTIFIED_NODES = 32;
+
 /** Starts a handshake with an address; false if the address is invalid. A running handshake with it continues. */
 export function startHandshake(core: BusCore, ip: string, port: number, busPort: number): boolean {
   const address = normalizedIp(ip);
@@ -81,7 +84,7 @@ function introduce(core: BusCore, newcomers: ReadonlySet<ClusterNode>): void {
   for (const node of core.state.nodes) {
     if (node.link === undefined || node.inHandshake) continue;
     if (newcomers.has(node)) sendPing(core, node.link, 'ping', 'everyone');
-    else sendPing(core, node.link, 'pong', newcomers);
+    else if (core.state.nodeCount <= MAX_NOTIFIED_NODES) sendPing(core, node.link, 'pong', newcomers);
   }
 }
 

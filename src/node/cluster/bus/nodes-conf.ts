@@ -24,7 +24,8 @@ export function formatNodesConf(state: ClusterState): string {
     .filter((node) => !node.inHandshake)
     .map((node) => {
       const { shardId, humanName } = node;
-      return `${formatNodeLine({ ...describeNode(state, node), shardId, humanName })}\n`;
+      // A spread would double the time of a save.
+      return `${formatNodeLine(Object.assign(describeNode(state, node), { shardId, humanName }))}\n`;
     });
   const imports = state.atomicImports.ranges().map(({ first, last }) => ` ${IMPORTING}${first}-${last} 1`);
   const epochs = `currentEpoch ${state.currentEpoch} lastVoteEpoch ${state.lastVoteEpoch}`;
