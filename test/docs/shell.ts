@@ -222,15 +222,19 @@ function signalGroup({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS
   if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, signal);
 }
 
+const firstEphemeralPort = 32_768;
+
 /** Returns free ports in a row, as `trib up --port` takes them. Ports for Sentinels above them are free too. */
 async function consecutivePorts(count: number, sentinels: number): Promise<number[]> {
   for (let attempt = 1; ; attempt++) {
     const [first = 0] = await freePorts(1, systemRandom);
+    // An outgoing connection could take an ephemeral port before the Sentinel does.
+    if (sentinels > 0 && first + SENTINEL_PORT_OFFSET + sentinels > firstEphemeralPort) continue;
     try {
       await portsFrom(first + SENTINEL_PORT_OFFSET, sentinels, false);
       return await portsFrom(first, count);
     } catch (error) {
-      if (attempt === 20) throw error;
+      if (attempt >= 100) throw error;
     }
   }
 }
