@@ -12,11 +12,11 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { BigKeys, MoveOptions } from '../../plan/plan.ts';
 import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
+import { askNodeTimeoutMs } from '../node-timeout.ts';
 import type { Pace } from './pace.ts';
 
 /** Measured with a hash of 58 MB: 1.8 s. Strings are faster. */
 const bytesPerMs = 32_000;
-const usualNodeTimeoutMs = 15_000;
 
 const sampleKeys = 200;
 /** Bytes per key that MEMORY USAGE counts but INFO does not count as data: hash table entries. */
@@ -88,16 +88,13 @@ export class SizeGuard {
       ['INFO', 'memory'],
       ['INFO', 'keyspace'],
     ];
-    const [[memory, keyspace], [timeout]] = await Promise.all([
+    const [[memory, keyspace], nodeTimeoutMs] = await Promise.all([
       source.pipeline(questions, { repeatable: true }),
-      judge.pipeline([['CONFIG', 'GET', 'cluster-node-timeout']], { repeatable: true }),
+      askNodeTimeoutMs(judge),
     ]);
     const used = parseInfo(String(memory));
     // Redis before 4.0 does not report the data separately.
     const dataBytes = infoNumber(used, 'used_memory_dataset') ?? infoNumber(used, 'used_memory') ?? 0;
-    // If CONFIG is denied, assume the default.
-    const setting = Array.isArray(timeout) ? Number(timeout[1]) : Number.NaN;
-    const nodeTimeoutMs = Number.isFinite(setting) ? setting : usualNodeTimeoutMs;
     const guard = new SizeGuard(guarded, limits, nodeTimeoutMs, dataBytes);
     await guard.#checkSample(source, dataBytes, infoDatabases(parseInfo(String(keyspace))));
     return guard;

@@ -23,6 +23,7 @@ import { replicate } from '../replicate/run.ts';
 import { waitReplicaSync } from '../wait-replica-sync/run.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
 import type { Failover, FailoverWay, TakeOver } from './plan.ts';
+import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 
 /**
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
@@ -49,10 +50,14 @@ export async function takeOver(
   { node, master }: TakeOver,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  if (isServing(await askLoadedNode(context, node.address))) return 'already';
+  const before = await askLoadedNode(context, node.address);
+  if (isServing(before)) return 'already';
+  const joinedMs = context.clock.monotonicMs();
   try {
     await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
     await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
+    // A bundled node that is alone does not count as a minority.
+    if (!before.isBundled) await untilRejoinDelayEnds(node.address, joinedMs, context);
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
