@@ -67,6 +67,8 @@ export function cureOf(finding: Finding, topology: Topology): string | undefined
       return driftCure(finding, seed);
     case 'incompatible-servers':
       return `Remove the nodes of one kind: \`trib del-node ${seed} NODE --drain\`.`;
+    case 'failed-migration':
+      return `\`trib fix ${seed}\` cancels it. The source has all keys.`;
     case 'migrating-slots':
       return undefined;
     default:

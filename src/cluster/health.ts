@@ -11,7 +11,12 @@ import { cureOf } from './cures.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { isSettled } from './merge.ts';
-import { describeMigration, migrationsIn } from './migrations.ts';
+import {
+  describeFailedMigration,
+  describeMigration,
+  failedMigrationsIn,
+  migrationsIn,
+} from './migrations.ts';
 import { badMixtureOf } from './mixture.ts';
 import { findRefusedWrites } from './refused-writes.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
@@ -58,6 +63,7 @@ export type FindingKind =
   | 'not-serving'
   | 'refuses-writes'
   | 'incompatible-servers'
+  | 'failed-migration'
   | 'migrating-slots';
 
 export interface Finding {
@@ -95,6 +101,7 @@ export function findProblems(given: Topology): Finding[] {
     ...findRisks(topology),
     ...findDrift(topology),
     ...migratingSlots(topology),
+    ...failedMigrations(topology),
     ...notInCluster(topology),
   ];
   const order: readonly Severity[] = ['error', 'warning', 'note'];
@@ -134,6 +141,14 @@ function migratingSlots(topology: Topology): Finding[] {
     const ends = topology.nodes.filter(({ id }) => id === migration.sourceId || id === migration.targetId);
     const message = describeMigration(topology, migration);
     return finding('migrating-slots', 'note', message, ends, migration.slots);
+  });
+}
+
+function failedMigrations(topology: Topology): Finding[] {
+  return failedMigrationsIn(topology).map((migration) => {
+    const ends = topology.nodes.filter(({ id }) => id === migration.sourceId || id === migration.targetId);
+    const message = describeFailedMigration(topology, migration);
+    return finding('failed-migration', 'warning', message, ends, migration.slots);
   });
 }
 

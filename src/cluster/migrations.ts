@@ -1,7 +1,7 @@
-/** Lists the atomic slot migrations in progress that a survey found. Pure. */
+/** Lists the atomic slot migrations that a survey found. Pure. */
 
 import { formatRanges } from '../protocol/slots/slot-set.ts';
-import type { SlotMigration } from '../protocol/text/slot-migrations.ts';
+import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
 import { countSlots, nameOfId, type Topology, viewsOf } from './topology.ts';
 
 /** A migration with its progress, if its source reports it. */
@@ -11,7 +11,7 @@ export interface MeasuredMigration extends SlotMigration {
   readonly keysSent?: number | undefined;
 }
 
-/** Each migration once. Undefined if no server supports atomic migration. */
+/** Each running migration once. Undefined if no server supports atomic migration. */
 export function migrationsIn(topology: Topology): readonly MeasuredMigration[] | undefined {
   const reported = viewsOf(topology).flatMap(({ migrations }) =>
     migrations === undefined ? [] : [migrations],
@@ -20,10 +20,24 @@ export function migrationsIn(topology: Topology): readonly MeasuredMigration[] |
   return eachOnce(reported.flat()).sort((a, b) => (a.slots[0]?.first ?? 0) - (b.slots[0]?.first ?? 0));
 }
 
-/** Both ends report a migration: prefers the source, which knows the progress. */
+/** Failed migrations that an end keeps, unless the target is repeating them right now. */
+export function failedMigrationsIn(topology: Topology): SlotMigration[] {
+  const byId = new Map<string, SlotMigration>();
+  for (const migration of viewsOf(topology).flatMap(({ migrations = [] }) => migrations))
+    if (migration.operation === 'import' || !byId.has(migration.id)) byId.set(migration.id, migration);
+  return [...byId.values()].filter(isStuck);
+}
+
+export function describeFailedMigration(topology: Topology, migration: SlotMigration): string {
+  const { slots, sourceId, targetId, message } = migration;
+  const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;
+  return `The atomic migration of slots ${formatRanges(slots, ',')} ${ends} has failed and was not cancelled: ${message}.`;
+}
+
+/** The running migrations. Both ends report one: prefers the source, which knows the progress. */
 export function eachOnce(reported: readonly MeasuredMigration[]): MeasuredMigration[] {
   const byId = new Map<string, MeasuredMigration>();
-  for (const migration of reported)
+  for (const migration of reported.filter((each) => !isStuck(each)))
     if (migration.operation === 'export' || !byId.has(migration.id)) byId.set(migration.id, migration);
   return [...byId.values()];
 }

@@ -8,6 +8,7 @@ import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { GatherKeys, MoveSlots, Plan, Step } from '../plan/plan.ts';
 import { activateMasters } from '../steps/activate-masters/run.ts';
 import { assignSlots } from '../steps/assign-slots/run.ts';
+import { cancelMigration } from '../steps/cancel-migration/run.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
 import { copyFunctions } from '../steps/copy-functions/run.ts';
@@ -205,6 +206,7 @@ const runners: {
   replicate,
   'wait-agreement': waitAgreement,
   'wait-serving': waitServing,
+  'cancel-migration': cancelMigration,
   'copy-functions': copyFunctions,
   failover,
   'take-over': takeOver,

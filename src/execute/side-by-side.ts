@@ -3,7 +3,8 @@
  *
  * With MIGRATE, a node sends to one target at a time and never sends and receives at once: slots open in both
  * directions confuse clients, and two servers that MIGRATE to each other block until the timeout of MIGRATE. Atomic
- * migrations have no such limits, but a server refuses them while it has open slots.
+ * migrations have no such limits, but a server refuses them while it has open slots, and Redis takes part in only
+ * one at a time.
  */
 import type { Engine, Step } from '../plan/plan.ts';
 import type { StepContext } from './context.ts';
@@ -17,13 +18,16 @@ interface Pair {
   readonly target: { readonly id: string };
 }
 
-/** "undecided": the step has yet to query which migrations its nodes support. */
-type Way = Exclude<Engine, 'auto'> | 'undecided';
+/**
+ * "exclusive": an atomic migration that needs both nodes for itself. "undecided": the step has yet to query which
+ * migrations its nodes support.
+ */
+type Way = Exclude<Engine, 'auto'> | 'exclusive' | 'undecided';
 
 /** Held by a running step. */
 export interface Turn {
   /** Resolves when the step may move slots in this way, after conflicting steps have ended. */
-  take(way: Exclude<Engine, 'auto'>): Promise<void>;
+  take(way: Exclude<Way, 'undecided'>): Promise<void>;
 }
 
 interface Entry {
@@ -81,9 +85,8 @@ export function sideBySide<PairedStep extends Step & Pair>(
 function isInTheWay(running: Entry, next: Entry): boolean {
   const [a, b] = [running.step, next.step];
   const ways = [running.way, next.way];
-  if (ways.includes('atomic')) {
-    if (!ways.includes('migrate')) return false;
-    return [a.source.id, a.target.id].some((id) => id === b.source.id || id === b.target.id);
-  }
+  const shareNode = [a.source.id, a.target.id].some((id) => id === b.source.id || id === b.target.id);
+  if (ways.includes('exclusive')) return shareNode;
+  if (ways.includes('atomic')) return shareNode && ways.includes('migrate');
   return a.source.id === b.source.id || a.source.id === b.target.id || a.target.id === b.source.id;
 }

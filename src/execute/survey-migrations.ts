@@ -6,6 +6,7 @@ import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import {
+  isStuck,
   isUnderWay,
   keysSent,
   migrationList,
@@ -28,7 +29,7 @@ export const keysInMigration: CountKeys = async (client, { slots }) => {
   return counts.reduce((sum, count) => sum + count, 0);
 };
 
-/** Migrations in progress; undefined if the node denies the query. Throws a TribError if it stops answering. */
+/** Running and stuck migrations; undefined if the node denies the query. Throws a TribError if it stops answering. */
 export async function readMigrations(
   client: NodeClient,
   { brand }: ServerVersion,
@@ -36,10 +37,10 @@ export async function readMigrations(
   count = keysInMigration,
 ): Promise<readonly MeasuredMigration[] | undefined> {
   if (!Array.isArray(reply) || reply.some((entry) => entry instanceof ReplyError)) return undefined;
-  const running = parseMigrations(brand, reply).filter(isUnderWay);
+  const active = parseMigrations(brand, reply).filter((each) => isUnderWay(each) || isStuck(each));
   return Promise.all(
-    running.map(async (migration) => {
-      if (migration.operation === 'import') return migration;
+    active.map(async (migration) => {
+      if (migration.operation === 'import' || isStuck(migration)) return migration;
       const persistence = await client.demand(['INFO', 'persistence'], { repeatable: true });
       const keys = await count(client, migration);
       return { ...migration, keys, keysSent: keysSent(migration, parseInfo(String(persistence)), keys) };

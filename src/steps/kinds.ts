@@ -1,6 +1,7 @@
 /** Lists all kinds of steps. */
 import { activateMastersKind } from './activate-masters/plan.ts';
 import { assignSlotsKind } from './assign-slots/plan.ts';
+import { cancelMigrationKind } from './cancel-migration/plan.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims/plan.ts';
 import { copyFunctionsKind } from './copy-functions/plan.ts';
 import { failoverKind, takeOverKind } from './failover/plan.ts';
@@ -35,6 +36,7 @@ const stepKinds = {
   'wait-agreement': waitAgreementKind,
   'wait-serving': waitServingKind,
   'move-slots': moveSlotsKind,
+  'cancel-migration': cancelMigrationKind,
   'copy-functions': copyFunctionsKind,
   failover: failoverKind,
   'take-over': takeOverKind,

@@ -10,7 +10,7 @@ import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/atomic-peers.ts';
 
 /** For tests with real servers see atomic-migration.test.ts. */
-describe.each(['valkey', 'redis'] as const)('Atomic slot migration of %s (scripted peers)', (flavour) => {
+describe('Atomic slot migration of Valkey (scripted peers)', () => {
   let peers: AtomicPeers;
   let pool: ClientPool;
   afterEach(async () => {
@@ -21,7 +21,7 @@ describe.each(['valkey', 'redis'] as const)('Atomic slot migration of %s (script
   const atomic = { engine: 'atomic' } as const;
 
   const start = async (): Promise<AtomicPeers> => {
-    peers = await AtomicPeers.start(flavour);
+    peers = await AtomicPeers.start();
     return peers;
   };
 

@@ -1,6 +1,6 @@
 /**
- * Simulates two masters with atomic slot migration, like Valkey 9 (CLUSTER MIGRATESLOTS) or Redis 8.4 (CLUSTER
- * MIGRATION), to test failures that cannot be provoked on real servers.
+ * Simulates two masters with atomic slot migration, like Valkey 9 (CLUSTER MIGRATESLOTS), to test failures that
+ * cannot be provoked on real servers.
  */
 import type { NodeRef } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
@@ -20,13 +20,9 @@ interface PeerJob {
 
 const ids: Readonly<Record<End, string>> = { source: 'a'.repeat(40), target: 'b'.repeat(40) };
 /** States of a migration. It advances with each request for its state. */
-const statesOf = {
-  valkey: ['connecting', 'snapshotting', 'replicating', 'success'],
-  redis: ['connecting', 'accumulate-buffer', 'takeover', 'completed'],
-} as const;
+const states = ['connecting', 'snapshotting', 'replicating', 'success'];
 
 export class AtomicPeers {
-  readonly #flavour: 'valkey' | 'redis';
   readonly #servers = new Map<End, ScriptedServer>();
   readonly #jobs: PeerJob[] = [];
   readonly #target = new SlotSet();
@@ -45,12 +41,8 @@ export class AtomicPeers {
   datasetBytes = 10_000;
   cancelled = 0;
 
-  private constructor(flavour: 'valkey' | 'redis') {
-    this.#flavour = flavour;
-  }
-
-  static async start(flavour: 'valkey' | 'redis'): Promise<AtomicPeers> {
-    const peers = new AtomicPeers(flavour);
+  static async start(): Promise<AtomicPeers> {
+    const peers = new AtomicPeers();
     for (const end of ['source', 'target'] as const) {
       peers.#servers.set(end, await scriptedServer((words) => peers.#answer(end, words)));
     }
@@ -104,59 +96,50 @@ export class AtomicPeers {
 
   #answer(end: End, words: readonly string[]): string {
     const line = words.join(' ').toUpperCase();
-    const starter = this.#flavour === 'valkey' ? 'source' : 'target';
     if (line === 'CLUSTER NODES') return bulk(this.#nodes(end));
     if (line.startsWith('INFO')) return bulk(this.#info());
     if (line.startsWith('COMMAND INFO')) return this.#commandInfo(end, words.slice(2));
     if (line.startsWith('CLUSTER COUNTKEYSINSLOT')) return `:${words[2]}\r\n`;
-    if (line === 'CLUSTER GETSLOTMIGRATIONS' && this.#flavour === 'valkey') return this.#list(end);
-    if (end !== starter) return `-ERR unknown subcommand '${words[1]}'\r\n`;
-    if (this.#flavour === 'valkey') {
-      const start = /^CLUSTER MIGRATESLOTS SLOTSRANGE ([\d ]+) NODE (\w+)$/.exec(line);
-      if (start?.[2] === ids.target.toUpperCase())
-        return this.refusal ?? this.#started(start[1] ?? '', '+OK\r\n');
-      if (line === 'CLUSTER CANCELSLOTMIGRATIONS') return this.#cancel('+OK\r\n');
-    } else {
-      const start = /^CLUSTER MIGRATION IMPORT ([\d ]+)$/.exec(line);
-      if (start !== null) return this.refusal ?? this.#started(start[1] ?? '', undefined);
-      if (line === 'CLUSTER MIGRATION STATUS ALL') return this.#list(end);
-      if (line.startsWith('CLUSTER MIGRATION CANCEL ID ')) return this.#cancel(':1\r\n');
-    }
+    if (line === 'CLUSTER GETSLOTMIGRATIONS') return this.#list(end);
+    if (end !== 'source') return `-ERR unknown subcommand '${words[1]}'\r\n`;
+    const start = /^CLUSTER MIGRATESLOTS SLOTSRANGE ([\d ]+) NODE (\w+)$/.exec(line);
+    if (start?.[2] === ids.target.toUpperCase()) return this.refusal ?? this.#started(start[1] ?? '');
+    if (line === 'CLUSTER CANCELSLOTMIGRATIONS') return this.#cancel();
     return `-ERR unknown subcommand '${words[1]}'\r\n`;
   }
 
   #info(): string {
-    const version = this.#flavour === 'valkey' ? 'valkey_version:9.1.0' : 'redis_version:8.4.0';
+    const version = 'valkey_version:9.1.0';
     return [version, `used_memory_dataset:${this.datasetBytes}`, 'db0:keys=100,expires=0'].join('\r\n');
   }
 
   #commandInfo(end: End, names: readonly string[]): string {
-    const own = this.#flavour === 'valkey' ? 'cluster|migrateslots' : 'cluster|migration';
+    const own = 'cluster|migrateslots';
     const known = (name: string): boolean => name.toLowerCase() === own && this.offeredBy.includes(end);
     return `*${names.length}\r\n${names.map((name) => (known(name) ? `*2\r\n${bulk(name)}:-4\r\n` : '*-1\r\n')).join('')}`;
   }
 
-  #started(numbers: string, reply: string | undefined): string {
+  #started(numbers: string): string {
     const bounds = numbers.trim().split(' ').map(Number);
     const ranges: string[] = [];
     for (let at = 0; at < bounds.length; at += 2) ranges.push(`${bounds[at]}-${bounds[at + 1]}`);
-    const job = this.begin(ranges.join(' '));
-    return reply ?? bulk(job.id);
+    this.begin(ranges.join(' '));
+    return '+OK\r\n';
   }
 
-  #cancel(reply: string): string {
+  #cancel(): string {
     this.cancelled++;
     for (const job of this.#jobs) {
-      if (['success', 'completed', 'failed'].includes(job.state)) continue;
+      if (['success', 'failed'].includes(job.state)) continue;
       if (this.fate.state === 'late') this.#complete(job);
-      else job.state = this.#flavour === 'valkey' ? 'cancelled' : 'canceled';
+      else job.state = 'cancelled';
     }
-    return reply;
+    return '+OK\r\n';
   }
 
   /** Transfers the slots to the target. */
   #complete(job: PeerJob): void {
-    job.state = statesOf[this.#flavour].at(-1) ?? '';
+    job.state = states.at(-1) ?? '';
     for (const range of job.slots.split(' ')) {
       const [first = 0, last = first] = range.split('-').map(Number);
       for (let slot = first; slot <= last; slot++) this.#target.add(slot);
@@ -164,40 +147,23 @@ export class AtomicPeers {
   }
 
   #list(end: End): string {
-    const starter = this.#flavour === 'valkey' ? 'source' : 'target';
-    if (end === starter) for (const job of this.#jobs) this.#advance(job);
+    if (end === 'source') for (const job of this.#jobs) this.#advance(job);
     const fields = this.#jobs.map((job): [string, string | number][] => {
-      const isOver = ['success', 'completed', 'failed', 'cancelled', 'canceled'].includes(job.state);
       const reason = end === 'target' ? (this.fate.atTarget ?? this.fate.message) : this.fate.message;
       const message = job.state === 'failed' ? reason : '';
-      return this.#flavour === 'valkey'
-        ? [
-            ['name', job.id],
-            ['operation', end === 'source' ? 'EXPORT' : 'IMPORT'],
-            ['slot_ranges', job.slots],
-            ['target_node', ids.target],
-            ['source_node', ids.source],
-            ['create_time', 1_754_870_400],
-            ['last_update_time', 1_754_870_400],
-            ['last_ack_time', 1_754_870_400],
-            ['state', job.state],
-            ['message', message],
-            ['cow_size', 0],
-          ]
-        : [
-            ['id', job.id],
-            ['slots', job.slots],
-            ['source', ids.source],
-            ['dest', ids.target],
-            ['operation', 'import'],
-            ['state', job.state],
-            ['last_error', message],
-            ['retries', 0],
-            ['create_time', 1_754_870_400_000],
-            ['start_time', 1_754_870_400_000],
-            ['end_time', isOver ? 1_754_870_401_000 : 0],
-            ['write_pause_ms', 2],
-          ];
+      return [
+        ['name', job.id],
+        ['operation', end === 'source' ? 'EXPORT' : 'IMPORT'],
+        ['slot_ranges', job.slots],
+        ['target_node', ids.target],
+        ['source_node', ids.source],
+        ['create_time', 1_754_870_400],
+        ['last_update_time', 1_754_870_400],
+        ['last_ack_time', 1_754_870_400],
+        ['state', job.state],
+        ['message', message],
+        ['cow_size', 0],
+      ];
     });
     return `*${fields.length}\r\n${fields
       .map((pairs) => `*${pairs.length * 2}\r\n${pairs.flat().map(item).join('')}`)
@@ -205,7 +171,6 @@ export class AtomicPeers {
   }
 
   #advance(job: PeerJob): void {
-    const states = statesOf[this.#flavour];
     if (!states.slice(0, -1).some((state) => state === job.state)) return;
     job.polls++;
     const isEndless = this.fate.state === 'endless' || this.fate.state === 'late';

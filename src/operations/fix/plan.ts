@@ -11,6 +11,7 @@ import { answeringNodes, type ClusterNode, type Topology } from '../../cluster/t
 import { type MoveOptions, PLAN_VERSION, type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { cancelFailedMigrations } from '../../steps/cancel-migration/plan.ts';
 import { judge, Picture, type Verdict } from './plan-slot.ts';
 import { promotionsIn, refuseUnreachable } from './plan-unreachable.ts';
 
@@ -56,9 +57,10 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
       slots: rangesOf(slots),
     }),
   );
-  const steps = [...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
+  const cancels = cancelFailedMigrations(topology, request.leave);
+  const steps = [...cancels, ...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
-  return planOf(topology, steps, request, doubtful.size + onReplicas.length > 0);
+  return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
 }
 
 function reconnectingPlan(topology: Topology, request: FixRequest): Plan {

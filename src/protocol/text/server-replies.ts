@@ -259,6 +259,18 @@ export function disagreesAboutOwner(text: string): boolean {
   return /does not agree about current slot ownership/.test(text);
 }
 
+/** Redis: the target got no connection to the source, or no reply on it. */
+export function cannotReachSource(text: string): boolean {
+  return /Failed to (?:connect to|sync with) (?:the )?source node: (?!Error reply|Source node \w+ was not found)/.test(
+    text,
+  );
+}
+
+/** Redis: a repetition of the import would fail in the same way, unless the source has failed. */
+export function isPermanentRefusal(text: string): boolean {
+  return cannotReachSource(text) || /\b(?:NOPERM|NOAUTH)\b/.test(text) || isUnknownCommand(text);
+}
+
 /** The target took ownership after the source had started to accept writes again. */
 export function mayHaveLostWrites(text: string): boolean {
   return /lost writes/.test(text);

@@ -14,8 +14,11 @@ export interface SlotMigration {
   readonly slots: readonly SlotRange[];
   readonly sourceId: string;
   readonly targetId: string;
-  /** "retrying": the migration failed, and the server will repeat it. */
-  readonly progress: 'running' | 'retrying' | 'done' | 'failed' | 'cancelled';
+  /**
+   * Redis keeps a failed migration until it is cancelled: the target repeats it ("retrying"), and the source waits
+   * for that ("abandoned").
+   */
+  readonly progress: 'running' | 'retrying' | 'abandoned' | 'done' | 'failed' | 'cancelled';
   /** The state as the server names it. */
   readonly state: string;
   readonly message: string;
@@ -67,6 +70,18 @@ export function isUnderWay({ progress }: SlotMigration): boolean {
   return progress === 'running' || progress === 'retrying';
 }
 
+/** True for a failed migration that the node keeps. It refuses SETSLOT for the slots until that is cancelled. */
+export function isStuck({ progress }: SlotMigration): boolean {
+  return progress === 'retrying' || progress === 'abandoned';
+}
+
+/** Keys that Redis has yet to delete after a migration, from CLUSTER INFO; undefined if it is not trimming. */
+export function keysToTrim(clusterInfo: InfoFields): number | undefined {
+  const field = (name: string): number =>
+    infoNumber(clusterInfo, `cluster_slot_migration_active_trim_${name}`) ?? 0;
+  return field('running') === 0 ? undefined : field('current_job_keys') - field('current_job_trimmed');
+}
+
 /** Throws a TypeError if the reply has an unknown format. */
 export function parseMigrations(brand: ServerVersion['brand'], reply: unknown): SlotMigration[] {
   const entries = entriesOf(reply);
@@ -101,19 +116,20 @@ function fromRedis(entry: Entry): SlotMigration {
     slots: rangesIn(entry.get('slots')),
     sourceId: entry.get('source') ?? '',
     targetId: entry.get('dest') ?? '',
-    progress: redisProgress(state, Number(entry.get('end_time') ?? 0)),
+    progress: redisProgress(entry),
     state,
     message: entry.get('last_error') ?? '',
     remainingBytes: undefined,
   };
 }
 
-/** The target retries a failed import until it is cancelled. A failed one with an end time is not retried. */
-function redisProgress(state: string, endTime: number): SlotMigration['progress'] {
+function redisProgress(entry: Entry): SlotMigration['progress'] {
+  const state = entry.get('state');
   if (state === 'completed') return 'done';
   if (state === 'canceled' || state === 'cancelled') return 'cancelled';
-  if (state === 'failed') return endTime > 0 ? 'failed' : 'retrying';
-  return 'running';
+  if (state !== 'failed') return 'running';
+  if (Number(entry.get('end_time') ?? 0) > 0) return 'failed';
+  return entry.get('operation') === 'import' ? 'retrying' : 'abandoned';
 }
 
 type Entry = ReadonlyMap<string, string>;

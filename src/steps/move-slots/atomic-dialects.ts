@@ -8,6 +8,7 @@ import type { MoveSlots } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { cancelOnBothEnds, type TaskEnds } from './atomic-tasks.ts';
 
 export interface Dialect {
   readonly brand: ServerVersion['brand'];
@@ -15,14 +16,17 @@ export interface Dialect {
   readonly command: string;
   /** The node that starts, lists and cancels migrations. */
   readonly starter: 'source' | 'target';
+  /** "exclusive": a node takes part in one migration at a time. */
+  readonly way: 'atomic' | 'exclusive';
   start(step: MoveSlots, ranges: readonly SlotRange[]): Command;
-  cancel(migration: SlotMigration): Command;
+  cancel(ends: TaskEnds, migration: SlotMigration): Promise<unknown>;
 }
 
 const valkey: Dialect = {
   brand: 'valkey',
   command: 'cluster|migrateslots',
   starter: 'source',
+  way: 'atomic',
   start: ({ target }, ranges) => [
     'CLUSTER',
     'MIGRATESLOTS',
@@ -32,15 +36,16 @@ const valkey: Dialect = {
     target.id,
   ],
   // Valkey cannot cancel a single migration: this cancels all that the source exports.
-  cancel: () => ['CLUSTER', 'CANCELSLOTMIGRATIONS'],
+  cancel: ({ source }) => source.pipeline([['CLUSTER', 'CANCELSLOTMIGRATIONS']], { repeatable: true }),
 };
 
 const redis: Dialect = {
   brand: 'redis',
   command: 'cluster|migration',
   starter: 'target',
+  way: 'exclusive',
   start: (_, ranges) => ['CLUSTER', 'MIGRATION', 'IMPORT', ...bounds(ranges)],
-  cancel: ({ id }) => ['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', id],
+  cancel: cancelOnBothEnds,
 };
 
 export const dialects: readonly Dialect[] = [valkey, redis];

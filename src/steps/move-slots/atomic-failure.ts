@@ -9,6 +9,7 @@ import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import {
+  cannotReachSource,
   hidesCause,
   isAccessDenied,
   isOutOfMemory,
@@ -67,6 +68,10 @@ function judge(said: string, source = '', target = ''): Partial<Failure> {
   }
   if (isOutOfMemory(said))
     return { advice: `Increase maxmemory of ${target}, or move fewer slots.`, allowsMigrate: false };
+  if (cannotReachSource(said))
+    return {
+      advice: `${target} connects to ${source} as a replica does. With TLS, set tls-replication yes on all nodes.`,
+    };
   if (isAccessDenied(said))
     return { advice: `${source} authenticates to ${target} with its primaryuser and primaryauth. Set both.` };
   return {};

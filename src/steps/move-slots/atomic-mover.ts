@@ -12,7 +12,7 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { migrationLists } from '../../protocol/text/server-replies.ts';
+import { isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isUnderWay,
   keysSent,
@@ -27,6 +27,7 @@ import {
   migrationFailure,
   refuseOtherDatabases,
 } from './atomic-failure.ts';
+import { cancelTask, overlaps, untilIdle } from './atomic-tasks.ts';
 import type { Ends } from './ends.ts';
 
 const firstPauseMs = 10;
@@ -65,6 +66,7 @@ export class AtomicMover {
       await refuseOtherDatabases(this.#ends, slots);
       this.#overruns = await bufferOverruns(this.#ends.source);
     }
+    if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
@@ -94,7 +96,7 @@ export class AtomicMover {
 
   /** The migration may just have ended; then there is nothing to cancel. */
   async cancel(migration: SlotMigration): Promise<void> {
-    await this.#starter.pipeline([this.#dialect.cancel(migration)], { repeatable: true });
+    await this.#dialect.cancel(this.#ends, migration);
   }
 
   /** Waits until the target has deleted the data of failed migrations: before that it refuses to open slots. */
@@ -163,11 +165,12 @@ export class AtomicMover {
         isCancelled = true;
         await this.cancel(migration);
       }
-      if (migration.progress === 'retrying') {
-        if (retryingSinceMs === undefined)
+      if (migration.progress === 'retrying' && !isCancelled) {
+        const isPermanent = isPermanentRefusal(migration.message);
+        if (retryingSinceMs === undefined && !isPermanent)
           emit({ type: 'retrying', node: this.#starter.address, reason: migration.message });
         retryingSinceMs ??= clock.monotonicMs();
-        if (clock.monotonicMs() - retryingSinceMs > retryingMs) {
+        if (isPermanent || clock.monotonicMs() - retryingSinceMs > retryingMs) {
           await this.cancel(migration);
           return { ...migration, progress: 'failed' };
         }
@@ -198,6 +201,8 @@ export class AtomicMover {
   async #failure(ended: SlotMigration): Promise<TribError> {
     const { source, target } = this.#ends;
     const said = ended.message === '' ? ended.state : ended.message;
+    // The target has ended the migration, but the source keeps its task.
+    if (this.#dialect.starter === 'target') await cancelTask(source, ended.id);
     if (ended.progress === 'cancelled') {
       const advice = 'Another client cancelled the migration.';
       return migrationFailure(this.#ends, ended.slots, said, { advice, allowsMigrate: false });
@@ -236,8 +241,4 @@ export class AtomicMover {
 function ownsAll(nodeId: string, slots: readonly SlotRange[], lines: readonly NodeLine[]): boolean {
   const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
   return [...SlotSet.fromRanges(slots)].every((slot) => owned.has(slot));
-}
-
-export function overlaps({ slots }: SlotMigration, others: SlotSet): boolean {
-  return [...SlotSet.fromRanges(slots)].some((slot) => others.has(slot));
 }

@@ -20,7 +20,8 @@ import { disagreesAboutOwner, isBundledNode, versionOf } from '../../protocol/te
 import { migrationList, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
-import { AtomicMover, overlaps } from './atomic-mover.ts';
+import { AtomicMover } from './atomic-mover.ts';
+import { overlaps } from './atomic-tasks.ts';
 import type { Ends, Stages } from './ends.ts';
 
 /**

@@ -9,6 +9,7 @@ import { demandAll, setSlots } from '../../execute/slot-commands.ts';
 import { countKeys } from '../../execute/slot-keys.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { clearEarlierTasks } from './atomic-tasks.ts';
 import { chooseDecoyOwner, clearStaleBits } from './clear-doubts.ts';
 import { Closer } from './close.ts';
 import { closeEnds, type Ends, prepareEnds } from './ends.ts';
@@ -69,7 +70,8 @@ async function moveBetween(follower: Follower, unreported: SlotSet, context: Ste
   let cleared = Promise.resolve();
   try {
     const dialect = await chooseDialect(ends, stages, context);
-    await context.turn?.take(dialect === undefined ? 'migrate' : 'atomic');
+    await context.turn?.take(dialect?.way ?? 'migrate');
+    await clearEarlierTasks(ends, context);
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     // If a slot's owner has failed, the target considers the whole cluster down.
     if (stages.seenElsewhere.length > 0)
