@@ -1,8 +1,17 @@
 import { defineConfig } from 'vitest/config';
+import { filesWithNeeds, unitFiles } from './test/tiers/files.ts';
+import { allNeeds } from './test/tiers/needs.ts';
 
 export default defineConfig({
   test: {
-    include: ['test/**/*.test.ts'],
+    // The tiers; docs/development.md explains them.
+    projects: [
+      { extends: true, test: { name: 'unit', include: unitFiles } },
+      { extends: true, test: { name: 'bundled', include: ['test/**/*.test.ts'], exclude: unitFiles } },
+      { extends: true, test: { name: 'servers', include: filesWithNeeds() } },
+    ],
+    tags: allNeeds.map((name) => ({ name })),
+    runner: 'test/tiers/runner.ts',
     setupFiles: ['test/helpers/private-state.ts', 'test/helpers/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,

@@ -82,7 +82,7 @@ function commandsPage({ commands }) {
   return `${[
     '# Commands',
     '<!-- Generated from the commands by scripts/generate.mjs. -->',
-    `All commands are tested on ${testedServers()} and the bundled node.`,
+    `Creating, resharding and checking are tested on ${testedServers()} and the bundled node; [the other commands on some of them](development.md#tests).`,
     'A node is given as `host:port` or, if the cluster is known, as its id or a prefix of it.',
     [
       '| command | |',

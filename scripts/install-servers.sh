@@ -1,34 +1,69 @@
 #!/usr/bin/env bash
-# install-servers.sh [DIR]: installs the servers for the tests, in addition to the system's redis-server 7.0, each in
-# its own folder under DIR (default: .servers in this project). Unpacks Debian packages without installing them on the
-# system.
+# install-servers.sh [DIR]: installs what `npm run test:servers` needs, and keeps what is already there.
+#
+# These servers are unpacked into folders under DIR (default: TRIB_SERVERS, or .servers in this project):
 #
 #   redis-6    Redis 6.0    from Debian 11 (bullseye)
 #   redis-8    Redis 8.0    from Debian 14 (forky)
 #   valkey-8   Valkey 8.1   from Debian 13 (trixie)
 #   valkey-9   Valkey 9.1   from Debian 14 (forky)
+#   redis-6.2, redis-7.2, redis-7.4, redis-8.6, redis-8.8    from conda-forge, with micromamba
 #
-# Servers that are already there are kept. On other systems, put the programs at DIR/NAME/bin yourself and set
-# TRIB_SERVERS=DIR.
+# Redis 7.0, tmux, zsh, fish, openssl and redis-py are packages of the system, Debian 12, which only root can install.
+# On other systems, install these yourself, and put the other servers at DIR/NAME/bin.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-mkdir -p "${1:-.servers}"
-dir=$(cd "${1:-.servers}" && pwd)
+dir=${1:-${TRIB_SERVERS:-.servers}}
+mkdir -p "$dir"
+dir=$(cd "$dir" && pwd -P)
+
+fail() {
+  printf '%s\n' "$@" >&2
+  exit 1
+}
+
+install_system_packages() {
+  local missing=() program
+  for program in redis-server tmux zsh fish openssl; do
+    command -v "$program" >/dev/null || missing+=("$program")
+  done
+  { python3 -c 'import redis' || /usr/bin/python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
+  if [ "${#missing[@]}" -gt 0 ]; then
+    [ "$EUID" -eq 0 ] && command -v apt-get >/dev/null ||
+      fail "The tests need ${missing[*]}. On Debian: sudo apt-get install ${missing[*]}"
+    apt-get -qq update
+    DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends "${missing[@]}" >/dev/null
+  fi
+  [[ $(redis-server --version) == *v=7.0.* ]] ||
+    fail "The tests compare replies with Redis 7.0, and $(command -v redis-server) is another release. Put 7.0 first on the PATH."
+}
+
+# install_from_conda RELEASE
+install_from_conda() {
+  local home=$dir/redis-$1
+  [ -x "$home/bin/redis-server" ] && return
+  command -v micromamba >/dev/null ||
+    fail "Redis $1 comes from conda-forge, and micromamba is not installed." \
+      "Install it (https://mamba.readthedocs.io), or put redis-server $1 and its redis-cli into $home/bin."
+  rm -rf "$home"
+  micromamba create --quiet --yes --prefix "$home" --channel conda-forge "redis-server=$1"
+  "$home/bin/redis-server" --version
+}
 
 # The first entry of Debian's package sources, in deb822 form, has the mirror of this machine.
 sources=/etc/apt/sources.list.d/debian.sources
-[ -r "$sources" ] || { echo "install-servers.sh needs Debian 12 or newer ($sources is missing)." >&2; exit 1; }
 
 common=(libc6 libstdc++6 libgcc-s1 libatomic1 libjemalloc2 liblzf1 libsystemd0 libcap2 libzstd1 zlib1g)
 newer=("${common[@]}" libssl3t64)
 older=("${common[@]}" libssl1.1 liblua5.1-0 lua-bitop lua-cjson liblz4-1 liblzma5 libgcrypt20 libgpg-error0)
 
-# install NAME SUITE BRAND LIBRARY...
-install() {
+# install_from_debian NAME SUITE BRAND LIBRARY...
+install_from_debian() {
   local name=$1 suite=$2 brand=$3
   shift 3
   local home=$dir/$name apt=$dir/.apt/$suite
   [ -x "$home/bin/$brand-server" ] && return
+  [ -r "$sources" ] || fail "$name comes from Debian, and $sources is missing. Put $brand-server and $brand-cli into $home/bin."
   local packages=$dir/.apt/$name
   rm -rf "$home" "$packages"
   mkdir -p "$apt"/{lists/partial,cache/archives/partial,etc} "$packages" "$home"/{root,bin}
@@ -57,7 +92,9 @@ install() {
   "$home/bin/$brand-server" --version
 }
 
-install redis-6 bullseye redis "${older[@]}"
-install redis-8 forky redis "${newer[@]}"
-install valkey-8 trixie valkey "${newer[@]}"
-install valkey-9 forky valkey "${newer[@]}"
+install_system_packages
+install_from_debian redis-6 bullseye redis "${older[@]}"
+install_from_debian redis-8 forky redis "${newer[@]}"
+install_from_debian valkey-8 trixie valkey "${newer[@]}"
+install_from_debian valkey-9 forky valkey "${newer[@]}"
+for release in 6.2 7.2 7.4 8.6 8.8; do install_from_conda "$release"; done

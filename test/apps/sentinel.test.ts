@@ -1,8 +1,10 @@
 /** Clients that find their master through Sentinels, during a failover of bundled nodes by bundled Sentinels. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { type SentinelGroup, startGroup } from '../helpers/sentinels.ts';
 import { until } from '../helpers/servers.ts';
 
@@ -10,8 +12,6 @@ import { until } from '../helpers/servers.ts';
 const pythonWithRedis = ['python3', '/usr/bin/python3'].find(
   (program) => spawnSync(program, ['-c', 'import redis']).status === 0,
 );
-const hasRedisPy = pythonWithRedis !== undefined;
-const redisPyNote = hasRedisPy ? '' : ' (skipped: redis-py is not installed)';
 
 /** Writes until the end of its input, and prints the port of each new master that accepts a write. */
 const pythonClient = `
@@ -97,25 +97,21 @@ describe('a failover by Sentinels', () => {
     expect(await client.get('after')).toBe('failover');
   }, 60_000);
 
-  it.skipIf(!hasRedisPy)(
-    `is followed by redis-py${redisPyNote}`,
-    async () => {
-      const ports = group.sentinels.map(({ port }) => String(port));
-      const python = spawn(pythonWithRedis ?? 'python3', ['-c', pythonClient, ...ports], {
-        stdio: ['pipe', 'pipe', 'inherit'],
-      });
-      ends.push(() => python.kill('SIGKILL'));
-      let output = '';
-      python.stdout.on('data', (chunk: Buffer) => {
-        output += String(chunk);
-      });
-      const [before] = await group.masterPorts();
-      await until(() => output === `${before}\n`, 'a write');
-      const after = await group.failOver();
-      await until(() => output === `${before}\n${after}\n`, 'a write after the failover');
-      python.stdin.end();
-      await until(() => output.endsWith('\nby redis-py\n'), 'the written value');
-    },
-    60_000,
-  );
+  it('is followed by redis-py', needs('redis-py'), async () => {
+    const ports = group.sentinels.map(({ port }) => String(port));
+    const python = spawn(pythonWithRedis ?? 'python3', ['-c', pythonClient, ...ports], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    ends.push(() => python.kill('SIGKILL'));
+    let output = '';
+    python.stdout.on('data', (chunk: Buffer) => {
+      output += String(chunk);
+    });
+    const [before] = await group.masterPorts();
+    await until(() => output === `${before}\n`, 'a write');
+    const after = await group.failOver();
+    await until(() => output === `${before}\n${after}\n`, 'a write after the failover');
+    python.stdin.end();
+    await until(() => output.endsWith('\nby redis-py\n'), 'the written value');
+  });
 });

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import { allServers, describeOn } from '../helpers/engines.ts';
+import { describeOn, serversAnd } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, trib } from '../helpers/run.ts';
@@ -13,7 +13,7 @@ const userPassword = 'bobs-own-secret';
 // Hash tags in the lowest slots of the first master.
 const keys = Array.from({ length: 200_000 }, (_, index) => `{${index}}`).filter((key) => keySlot(key) < 10);
 
-describeOn(allServers, (engine) => {
+describeOn(serversAnd('redis-6'), (engine) => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {

@@ -7,10 +7,11 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, run, signalled, trib, tribScript } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
 const seed = 20_251_122;
 const keyCount = 6000;
@@ -28,7 +29,7 @@ const keysIn = (file: string): number => {
   return keys.length;
 };
 
-describe.skipIf(skipWithoutRedisServer)(`trib backup${redisServerNote}`, () => {
+describe('trib backup', needs('redis-server'), () => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {
@@ -150,6 +151,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib backup${redisServerNote}`, () => {
   const canMount = process.getuid?.() === 0 && process.platform === 'linux';
   it.skipIf(!canMount)(
     `reports a full file system${canMount ? '' : ' (skipped: only root can mount one)'}`,
+    needs('mount'),
     async (context) => {
       const mounted = await run('mount', ['-t', 'tmpfs', '-o', 'size=128k', 'trib-test', dir]);
       if (mounted.code !== 0) return context.skip(`nothing can be mounted here: ${mounted.stderr}`);

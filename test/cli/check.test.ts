@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
 /** Removes the colours of redis-cli. */
 function plain(text: string): string {
@@ -10,7 +11,7 @@ function plain(text: string): string {
   return text.replace(/\x1b\[[0-9;]*m/g, '');
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib check, info, nodes, slots and call${redisServerNote}`, () => {
+describe('trib check, info, nodes, slots and call', needs('redis-server'), () => {
   let live: LiveCluster;
   let seed: string;
   beforeAll(async () => {

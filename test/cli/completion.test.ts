@@ -1,12 +1,9 @@
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { run, trib } from '../helpers/run.ts';
-
-const has = (shell: string): boolean => spawnSync(shell, ['-c', 'true']).status === 0;
-const note = (shell: string): string => (has(shell) ? '' : ` (skipped: ${shell} is not installed)`);
 
 let dir: string;
 const scripts = new Map<string, string>();
@@ -21,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-describe.skipIf(!has('bash'))(`completion in bash${note('bash')}`, () => {
+describe('completion in bash', needs('bash'), () => {
   /** Completions that bash offers at the end of the line. */
   const offered = async (line: string): Promise<string[]> => {
     const program = [
@@ -72,8 +69,8 @@ describe('completion in zsh and fish', () => {
     );
   });
 
-  for (const shell of ['zsh', 'fish']) {
-    it.skipIf(!has(shell))(`${shell} parses its script${note(shell)}`, async () => {
+  for (const shell of ['zsh', 'fish'] as const) {
+    it(`${shell} parses its script`, needs(shell), async () => {
       const ran = await run(shell, ['-n', join(dir, shell)]);
       expect([ran.code, ran.stderr]).toEqual([0, '']);
     });

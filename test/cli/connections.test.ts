@@ -1,16 +1,17 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startAlone, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
 const password = 'hunter2-is-secret';
 const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
 const ipv6Note = hasIpv6 ? '' : ' (skipped: this machine has no IPv6)';
 
-describe.skipIf(skipWithoutRedisServer)(`connecting to a cluster${redisServerNote}`, () => {
+describe('connecting to a cluster', needs('redis-server'), () => {
   let live: LiveCluster;
   beforeAll(async () => {
     const directives = [
@@ -161,7 +162,7 @@ describe.skipIf(skipWithoutRedisServer)(`connecting to a cluster${redisServerNot
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`nodes that announce wrong ports${redisServerNote}`, () => {
+describe('nodes that announce wrong ports', needs('redis-server'), () => {
   it('are reached at the given addresses', async () => {
     const live = await startCluster(3);
     try {
@@ -182,7 +183,7 @@ describe.skipIf(skipWithoutRedisServer)(`nodes that announce wrong ports${redisS
   });
 });
 
-describe.skipIf(skipWithoutRedisServer || !hasIpv6)(`IPv6${redisServerNote}${ipv6Note}`, () => {
+describe.skipIf(!hasIpv6)(`IPv6${ipv6Note}`, needs('redis-server'), () => {
   it('works for create, reshard and check', async () => {
     const live = await startAlone(3, { directives: [['bind', '127.0.0.1 ::1']], nodeTimeoutMs: 1000 });
     try {

@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, startServers } from '../helpers/servers.ts';
+import { startServers } from '../helpers/servers.ts';
 
 let live: LiveCluster | undefined;
 afterEach(async () => {
@@ -22,7 +23,7 @@ async function alone(
   return live;
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib create${redisServerNote}`, () => {
+describe('trib create', needs('redis-server'), () => {
   it('prints the lines of redis-cli, asks, and creates a cluster that trib and redis-cli accept', async () => {
     const cluster = await alone(6);
     const made = await trib(['create', ...cluster.addresses, '--replicas', '1'], { input: 'yes\n' });

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { describeOn } from '../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 import { slotTags } from '../helpers/slot-tags.ts';
 
 let live: LiveCluster | undefined;
@@ -70,7 +70,7 @@ async function untilFailing(cluster: LiveCluster, index: number): Promise<void> 
   }, 'the other nodes to lose the connection');
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib fix${redisServerNote}`, () => {
+describe('trib fix', needs('redis-server'), () => {
   it('repairs slots and lists conflicting keys; --replace keeps the served value', async () => {
     live = await startCluster(3);
     const seed = live.addresses[0] ?? '';
@@ -172,7 +172,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib fix${redisServerNote}`, () => {
   });
 });
 
-describeOn(['bundled', 'redis-6', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
+describeOn(allEngines, (engine) => {
   it('trib fix repairs open, unassigned and conflicting slots', async () => {
     live = await startCluster(3, { engine });
     await breakSlots(live);

@@ -6,11 +6,11 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypes } from '../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, redisCli, signalled, trib } from '../helpers/run.ts';
 import { scriptedServer } from '../helpers/scripted-server.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../helpers/standalone.ts';
 
 const seed = 20_251_124;
@@ -18,7 +18,7 @@ const keyCount = 600;
 /** MIGRATE sends the remaining time to live, so the expiry moves later by the transfer time. */
 const driftMs = 2000;
 
-describe.skipIf(skipWithoutRedisServer)(`trib import${redisServerNote}`, () => {
+describe('trib import', needs('redis-server'), () => {
   let source: Standalone;
   let live: LiveCluster;
   let first: string;
@@ -237,7 +237,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib import${redisServerNote}`, () => {
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
-describe.skipIf(skipWithoutRedisServer)(`trib import with passwords${redisServerNote}`, () => {
+describe('trib import with passwords', needs('redis-server'), () => {
   const password = 'cluster-secret';
   const sourcePassword = 'source-secret';
   let source: Standalone;

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/output.md'), 'utf8');
@@ -37,7 +37,7 @@ describe('docs/output.md', () => {
     expect(missing).toEqual([]);
   });
 
-  describe.skipIf(skipWithoutRedisServer)(`compared with the output of commands${redisServerNote}`, () => {
+  describe('compared with the output of commands', needs('redis-server'), () => {
     let live: LiveCluster;
     let seed = '';
     beforeAll(async () => {

@@ -1,12 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../bench/clusters.ts';
-import type { Engine } from '../../src/local/engine.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/intact.ts';
 import { type LiveCluster, slotCountsOf, slotsOf, startPartly } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
-import { hasRedisServer, redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 import { startTraffic } from '../helpers/traffic.ts';
 
 const seed = 20_251_121;
@@ -28,9 +27,8 @@ async function keysOf(live: LiveCluster, index: number): Promise<number> {
   return keys;
 }
 
-describe.each<[Engine]>([['redis-server'], ['bundled']])('trib rebalance on nodes of %s', (engine) => {
-  const skipped = engine === 'redis-server' && skipWithoutRedisServer;
-  describe.skipIf(skipped)(engine === 'redis-server' ? `there${redisServerNote}` : 'there', () => {
+describeOn(['bundled', 'redis-server'], (engine) => {
+  describe('trib rebalance', () => {
     let live: LiveCluster;
     let first: string;
     const dataset = makeDataset(5000, seed, Date.now());
@@ -132,7 +130,7 @@ describe.each<[Engine]>([['redis-server'], ['bundled']])('trib rebalance on node
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`trib rebalance without changes${redisServerNote}`, () => {
+describe('trib rebalance without changes', needs('redis-server'), () => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {
@@ -190,39 +188,35 @@ describe.skipIf(skipWithoutRedisServer)(`trib rebalance without changes${redisSe
   });
 });
 
-describe.skipIf(skipWithoutRedisServer || !hasRedisServer)(
-  `trib rebalance and redis-cli${redisServerNote}`,
-  () => {
-    it('print the same lines, and trib never moves more slots', async () => {
-      const live = await startPartly(5, 3, { directives: staysMaster });
-      try {
-        const [first = ''] = live.addresses;
-        await meet(live, [3, 4]);
-        const ours = await trib(['rebalance', first, '--use-empty-masters', '--simulate']);
-        const theirs = await redisCli([
-          ...['--cluster', 'rebalance', first, '--cluster-use-empty-masters', '--cluster-simulate'],
-        ]);
-        // biome-ignore lint/suspicious/noControlCharactersInRegex: redis-cli prints colours to a pipe, too.
-        const plain = (text: string): string => text.replaceAll(/\u001b\[[\d;]*m/g, '');
-        const amounts = (text: string): number[] =>
-          [...plain(text).matchAll(/^Moving (\d+) slots from/gm)].map(([, count]) => Number(count));
-        const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
-        expect(amounts(ours.stdout)).toHaveLength(amounts(theirs.stdout).length);
-        expect(sum(amounts(theirs.stdout)) - sum(amounts(ours.stdout))).toBeGreaterThanOrEqual(0);
-        expect(sum(amounts(theirs.stdout)) - sum(amounts(ours.stdout))).toBeLessThan(5);
-        const heads = (text: string): string[] =>
-          text.split('\n').filter((line) => /^(>>>|\[OK\])/.test(line));
-        expect(heads(plain(ours.stdout))).toEqual(heads(plain(theirs.stdout)));
-        const done = await trib(['rebalance', first, '--use-empty-masters']);
-        expect(done.code).toBe(0);
-        await expect(
-          live
-            .normalise(done.stdout.replaceAll(/\n?\*\*\* .*\n/g, ''))
-            .replaceAll(/#+/g, (signs) => `(${signs.length} times #)`),
-        ).toMatchFileSnapshot('../transcripts/rebalance.txt');
-      } finally {
-        await live.stop();
-      }
-    });
-  },
-);
+describe('trib rebalance and redis-cli', needs('redis-server'), () => {
+  it('print the same lines, and trib never moves more slots', async () => {
+    const live = await startPartly(5, 3, { directives: staysMaster });
+    try {
+      const [first = ''] = live.addresses;
+      await meet(live, [3, 4]);
+      const ours = await trib(['rebalance', first, '--use-empty-masters', '--simulate']);
+      const theirs = await redisCli([
+        ...['--cluster', 'rebalance', first, '--cluster-use-empty-masters', '--cluster-simulate'],
+      ]);
+      // biome-ignore lint/suspicious/noControlCharactersInRegex: redis-cli prints colours to a pipe, too.
+      const plain = (text: string): string => text.replaceAll(/\u001b\[[\d;]*m/g, '');
+      const amounts = (text: string): number[] =>
+        [...plain(text).matchAll(/^Moving (\d+) slots from/gm)].map(([, count]) => Number(count));
+      const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
+      expect(amounts(ours.stdout)).toHaveLength(amounts(theirs.stdout).length);
+      expect(sum(amounts(theirs.stdout)) - sum(amounts(ours.stdout))).toBeGreaterThanOrEqual(0);
+      expect(sum(amounts(theirs.stdout)) - sum(amounts(ours.stdout))).toBeLessThan(5);
+      const heads = (text: string): string[] => text.split('\n').filter((line) => /^(>>>|\[OK\])/.test(line));
+      expect(heads(plain(ours.stdout))).toEqual(heads(plain(theirs.stdout)));
+      const done = await trib(['rebalance', first, '--use-empty-masters']);
+      expect(done.code).toBe(0);
+      await expect(
+        live
+          .normalise(done.stdout.replaceAll(/\n?\*\*\* .*\n/g, ''))
+          .replaceAll(/#+/g, (signs) => `(${signs.length} times #)`),
+      ).toMatchFileSnapshot('../transcripts/rebalance.txt');
+    } finally {
+      await live.stop();
+    }
+  });
+});

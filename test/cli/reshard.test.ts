@@ -2,15 +2,15 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost } from '../helpers/intact.ts';
 import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/live-cluster.ts';
 import { goOnWords, type Ran, redisCli, run, signalled, trib, tribScript } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 
 const seed = 20_251_120;
 const planned = (text: string): string[] => text.split('\n').filter((line) => /^ {4}Moving slot/.test(line));
 
-describe.skipIf(skipWithoutRedisServer)(`trib reshard${redisServerNote}`, () => {
+describe('trib reshard', needs('redis-server'), () => {
   let live: LiveCluster;
   let first: string;
   const dataset = makeDataset(20_000, seed, Date.now());

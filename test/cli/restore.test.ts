@@ -6,17 +6,18 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypes } from '../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, signalled, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../helpers/standalone.ts';
 
 const seed = 20_251_123;
 const keyCount = 800;
 const library = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
 
-describe.skipIf(skipWithoutRedisServer)(`trib restore${redisServerNote}`, () => {
+describe('trib restore', needs('redis-server'), () => {
   let source: Standalone;
   let live: LiveCluster;
   let first: string;

@@ -2,13 +2,14 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { fillSlots } from '../helpers/filled-slots.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/live-cluster.ts';
 import { type Ran, redisCli, trib } from '../helpers/run.ts';
 import { startTrib } from '../helpers/running-program.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`trib resume${redisServerNote}`, () => {
+describe('trib resume', needs('redis-server'), () => {
   let live: LiveCluster;
   let seed: string;
   let dir: string;

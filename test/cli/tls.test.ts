@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { Authority, opensslNote, skipWithoutOpenssl } from '../helpers/certificates.ts';
-import { allServers, describeOn } from '../helpers/engines.ts';
+import { Authority } from '../helpers/certificates.ts';
+import { describeOn, needs, serversAnd } from '../helpers/engines.ts';
 import { type Ran, redisCli, trib } from '../helpers/run.ts';
 import { type Servers, startServers } from '../helpers/servers.ts';
 
 const password = 'hunter2-is-secret';
 
-describeOn(allServers, (engine) => {
-  describe.skipIf(skipWithoutOpenssl)(`clusters with TLS${opensslNote}`, () => {
+describeOn(serversAnd('redis-6'), (engine) => {
+  describe('clusters with TLS', needs('openssl'), () => {
     let authority: Authority;
     const nodes: Servers[] = [];
     const ports: number[] = [];

@@ -7,10 +7,11 @@ import { tlsSettings } from '../../src/client/tls.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { Authority, opensslNote, skipWithoutOpenssl } from '../helpers/certificates.ts';
+import { Authority } from '../helpers/certificates.ts';
+import { needs } from '../helpers/engines.ts';
 import { startServers, until } from '../helpers/servers.ts';
 
-describe.skipIf(skipWithoutOpenssl)(`a subscription${opensslNote}`, () => {
+describe('a subscription', needs('openssl'), () => {
   it('receives messages over TLS, and reports that its connection broke', async () => {
     const authority = new Authority();
     const { cert, key } = authority.sign('node');

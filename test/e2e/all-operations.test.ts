@@ -3,7 +3,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { loadDataset, makeDataset, ownerPorts } from '../helpers/dataset.ts';
-import { allEngines, describeOn, type TestEngine } from '../helpers/engines.ts';
+import { allEngines, describeOn, type TestEngine, withFieldExpiry } from '../helpers/engines.ts';
 import { expectNoErrors, expectUndisturbed } from '../helpers/intact.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
@@ -97,11 +97,7 @@ describeOn(allEngines, (engine: TestEngine) => {
     async () => {
       const servers = await startServers(Array(8).fill(engine));
       try {
-        await operate(
-          servers,
-          [0],
-          engine !== 'redis-6' && engine !== 'redis-server' && engine !== 'valkey-8',
-        );
+        await operate(servers, [0], withFieldExpiry.includes(engine));
       } finally {
         await servers.stop();
       }

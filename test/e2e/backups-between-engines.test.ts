@@ -1,4 +1,5 @@
 /** Restores backups of each server to clusters of all others. docs/backups.md lists the results. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,15 @@ import { type RestoreOptions, restore } from '../../src/operations/restore/run.t
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
-import { allEngines, isInstalled, type TestEngine, titleOf } from '../helpers/engines.ts';
+import {
+  isRedis6,
+  needs,
+  serversAnd,
+  type TestEngine,
+  titleOf,
+  withFieldExpiry,
+  withVectorSets,
+} from '../helpers/engines.ts';
 import { type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type ReadableKey, readData } from '../helpers/readable-data.ts';
@@ -21,8 +30,8 @@ const laterMs = Math.ceil(Date.now() / 1000) * 1000 + 7_200_000;
 /** Keys that only some servers support, each in its own backup. */
 const specialKeys = {
   'fields with times to live': {
-    made: ['redis-8', 'valkey-9', 'bundled'],
-    held: ['redis-8', 'valkey-9', 'bundled'],
+    made: withFieldExpiry,
+    held: withFieldExpiry,
     database: 0,
     commands: [
       ['HSET', 'special', 'f', 'v', 'g', 'w', 'h', 'x'],
@@ -31,8 +40,8 @@ const specialKeys = {
     reason: 'does not support hashes whose fields have times to live',
   },
   'a vector set': {
-    made: ['redis-8', 'bundled'],
-    held: ['redis-8', 'bundled'],
+    made: withVectorSets,
+    held: withVectorSets,
     database: 0,
     commands: [['VADD', 'special', 'VALUES', 3, 1, 2, 3, 'a']],
     reason: 'does not have the type vectorset',
@@ -63,17 +72,16 @@ interface Scene {
   readonly special: Map<SpecialName, ReadonlyMap<string, ReadableKey>>;
 }
 
-const installed = allEngines.filter(isInstalled);
-const missing = allEngines.filter((engine) => !isInstalled(engine)).map(titleOf);
-const note = missing.length === 0 ? '' : ` (without ${missing.join(', ')}: not installed)`;
+/** Redis 6.0 has no functions; Redis 8.0 and Valkey 8.1 have formats of their own. */
+const engines: readonly TestEngine[] = ['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')];
 
-const hasFunctions = (engine: TestEngine): boolean => engine !== 'redis-6';
+const hasFunctions = (engine: TestEngine): boolean => !isRedis6(engine);
 const directivesOf = (engine: TestEngine): [string, string][] => [
   ['repl-diskless-sync-delay', '0'],
   ...(engine === 'valkey-9' ? [['cluster-databases', '4'] satisfies [string, string]] : []),
 ];
 
-describe(`Backups between servers${note}`, () => {
+describe('Backups between servers', needs('time', ...engines), () => {
   const work = mkdtempSync(join(tmpdir(), 'trib-backups-'));
   const scenes = new Map<TestEngine, Scene>();
   const sceneOf = (engine: TestEngine): Scene => {
@@ -83,7 +91,7 @@ describe(`Backups between servers${note}`, () => {
   };
 
   beforeAll(async () => {
-    const started = await Promise.allSettled(installed.map(prepare));
+    const started = await Promise.allSettled(engines.map(prepare));
     for (const result of started) if (result.status === 'rejected') throw result.reason;
   }, 180_000);
   afterAll(async () => {
@@ -140,8 +148,8 @@ describe(`Backups between servers${note}`, () => {
     return keys;
   }
 
-  const pairs = installed.flatMap((from) =>
-    installed.map((to) => [titleOf(from), titleOf(to), from, to] as const),
+  const pairs = engines.flatMap((from) =>
+    engines.map((to) => [titleOf(from), titleOf(to), from, to] as const),
   );
 
   it.each(pairs)('%s to %s restores all types, twice', async (_from, _to, from, to) => {
@@ -155,9 +163,9 @@ describe(`Backups between servers${note}`, () => {
   });
 
   const specials = specialNames.flatMap((name) =>
-    installed
+    engines
       .filter((from) => (specialKeys[name].made as readonly TestEngine[]).includes(from))
-      .flatMap((from) => installed.map((to) => [name, titleOf(from), titleOf(to), from, to] as const)),
+      .flatMap((from) => engines.map((to) => [name, titleOf(from), titleOf(to), from, to] as const)),
   );
 
   it.each(specials)(
@@ -178,7 +186,7 @@ describe(`Backups between servers${note}`, () => {
     },
   );
 
-  if (installed.includes('redis-6') && installed.includes('redis-server'))
+  if (engines.includes('redis-6') && engines.includes('redis-server'))
     it('Functions are refused by Redis 6.0 unless they are skipped', async () => {
       await expect(bring('redis-server', 'all types', 'redis-6')).rejects.toMatchObject({
         code: 'unsafe',

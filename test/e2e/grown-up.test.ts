@@ -3,16 +3,11 @@ import type { Engine } from '../../src/local/engine.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { expectUndisturbed } from '../helpers/intact.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
-import {
-  redisServerNote,
-  type Servers,
-  skipWithoutRedisServer,
-  startServers,
-  until,
-} from '../helpers/servers.ts';
+import { type Servers, startServers, until } from '../helpers/servers.ts';
 import { startTraffic } from '../helpers/traffic.ts';
 
 // Follows the README: a cluster changes from one kind of server to the other while clients write and read.
@@ -86,7 +81,7 @@ async function expectMoved(old: readonly string[], young: readonly string[]): Pr
   return masters;
 }
 
-describe.skipIf(skipWithoutRedisServer)(`Replacing all nodes of a cluster${redisServerNote}`, () => {
+describe('Replacing all nodes of a cluster', needs('redis-server'), () => {
   it('moves it from bundled nodes to redis-servers and back under traffic, without losing or corrupting a key', async () => {
     const all = await startServers(
       [...Array<Engine>(6).fill('bundled'), ...Array<Engine>(6).fill('redis-server')],

@@ -10,9 +10,10 @@ import { systemRandom } from '../../src/core/random.ts';
 import { readState } from '../../src/local/state.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib, tribScript } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
 let parent: string;
 let dir: string;
@@ -94,7 +95,7 @@ describe('trib up --detach', () => {
     expect(readdirSync(dir)).toEqual(['notes.txt']);
   });
 
-  it.skipIf(skipWithoutRedisServer)(`starts redis-server as well${redisServerNote}`, async () => {
+  it('starts redis-server as well', needs('redis-server'), async () => {
     const { processes } = await upDetached('--engine', 'redis-server');
     expect(processes).toHaveLength(6);
     for (const { port } of processes) await expectServing(port);
@@ -207,9 +208,8 @@ describe('trib up in the foreground', () => {
 
   it('A signal during the creation leaves nothing behind', () => interrupt('bundled'));
 
-  it.skipIf(skipWithoutRedisServer)(
-    `A signal during the creation with redis-server leaves nothing behind${redisServerNote}`,
-    () => interrupt('redis-server'),
+  it('A signal during the creation with redis-server leaves nothing behind', needs('redis-server'), () =>
+    interrupt('redis-server'),
   );
 });
 

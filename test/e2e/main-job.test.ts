@@ -1,16 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Engine } from '../../src/local/engine.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
 import { type DatasetKey, inspectDataset, loadDataset, makeDataset, ownerPorts } from '../helpers/dataset.ts';
+import { describeOn, knownServers, needs, type TestEngine } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
-import {
-  redisServerNote,
-  type Servers,
-  skipWithoutRedisServer,
-  startServers,
-  until,
-} from '../helpers/servers.ts';
+import { type Servers, startServers, until } from '../helpers/servers.ts';
 import { startTraffic } from '../helpers/traffic.ts';
 
 // Creates, checks and reshards a cluster under traffic, on each mixture of servers. `npm run test:keys` takes 100,000
@@ -45,13 +39,12 @@ async function mastersOf(port: number): Promise<Master[]> {
     }));
 }
 
-/** `trib check`, and that of redis-cli if installed. */
-async function expectBothChecksPass(address: string): Promise<void> {
+async function expectChecksPass(address: string, job: Job): Promise<void> {
   const ours = await trib(['check', address]);
   expect(ours.stdout).toContain('[OK] All nodes agree about slots configuration.');
   expect(ours.stdout).toContain('[OK] All 16384 slots covered.');
   expect(ours.code).toBe(0);
-  if (skipWithoutRedisServer) return;
+  if (job.withRedisCli !== true) return;
   const theirs = await redisCli(['--cluster', 'check', address]);
   expect(theirs.stdout).toContain('[OK] All 16384 slots covered.');
   expect(theirs.code).toBe(0);
@@ -114,11 +107,11 @@ async function offsetOf(connection: RawConnection): Promise<string | undefined> 
 interface Job {
   /** Moves slots to the second master and back. */
   readonly moveBack?: boolean;
-  /** redis-cli moves slots too. */
-  readonly redisCliReshards?: boolean;
+  /** redis-cli checks the cluster and moves slots too. */
+  readonly withRedisCli?: boolean;
 }
 
-async function mainJob(engines: readonly Engine[], job: Job = {}): Promise<void> {
+async function mainJob(engines: readonly TestEngine[], job: Job = {}): Promise<void> {
   servers = await startServers(engines);
   const { addresses, nodes } = servers;
   const [first = ''] = addresses;
@@ -127,7 +120,7 @@ async function mainJob(engines: readonly Engine[], job: Job = {}): Promise<void>
   const created = await trib(['create', ...addresses, '--replicas', '1', '--yes']);
   expect(created.stderr).toBe('');
   expect(created.code).toBe(0);
-  await expectBothChecksPass(first);
+  await expectChecksPass(first, job);
   await untilServing(servers);
 
   const dataset = makeDataset(keyCount, seed, Date.now());
@@ -163,36 +156,33 @@ async function mainJob(engines: readonly Engine[], job: Job = {}): Promise<void>
   const given = job.moveBack === true ? 0 : 1000;
   expect(countOf(b.id)).toBe(b.slotCount + given);
   expect(countOf(a.id)).toBe(a.slotCount - given);
-  if (job.redisCliReshards === true) await reshardByRedisCli(first, b.id, a.id);
+  if (job.withRedisCli === true) await reshardByRedisCli(first, b.id, a.id);
 
   const { ttlDriftMs, ...findings } = await inspectDataset(firstPort, dataset);
   expect(findings).toEqual({ lost: 0, wrong: 0, ttlChanged: 0 });
   expect(ttlDriftMs).toBeLessThan(ttlDriftLimitMs);
-  await expectBothChecksPass(first);
+  await expectChecksPass(first, job);
   await expectReplicasInSync(servers, dataset);
 }
 
 describe('Create, check and reshard', () => {
-  it.skipIf(skipWithoutRedisServer)(
-    `work on six redis-servers${redisServerNote}`,
-    () => mainJob(Array<Engine>(6).fill('redis-server')),
-    120_000,
+  describeOn(['bundled', ...knownServers], (engine) => {
+    it('work on six nodes', () =>
+      mainJob(Array(6).fill(engine), { withRedisCli: engine === 'redis-server' }));
+  });
+
+  it('work on six bundled nodes beside redis-cli', needs('redis-cli'), () =>
+    mainJob(Array(6).fill('bundled'), { withRedisCli: true }),
   );
 
   it(
-    `work on six bundled nodes${skipWithoutRedisServer ? ' (without redis-cli: it is not installed)' : ''}`,
-    () => mainJob(Array<Engine>(6).fill('bundled'), { redisCliReshards: !skipWithoutRedisServer }),
-    120_000,
-  );
-
-  it.skipIf(skipWithoutRedisServer)(
-    `work on a mixture with masters and replicas of both kinds, in both directions${redisServerNote}`,
+    'work on a mixture with masters and replicas of both kinds, in both directions',
+    needs('redis-server'),
     // The first three nodes are the masters, and each has a replica of the other kind.
     () =>
       mainJob(['redis-server', 'bundled', 'redis-server', 'bundled', 'redis-server', 'bundled'], {
         moveBack: true,
-        redisCliReshards: true,
+        withRedisCli: true,
       }),
-    120_000,
   );
 });

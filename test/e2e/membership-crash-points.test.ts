@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeById } from '../../src/cluster/topology.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { type Ran, trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../helpers/spares.ts';
 
 // Kills trib after an even sample of its commands, or after each with TRIB_CRASH_POINTS=all.
@@ -88,64 +88,51 @@ async function expectGone(index: number, count: number): Promise<void> {
   ).toHaveLength(1);
 }
 
-describe.skipIf(skipWithoutRedisServer)(
-  `trib resume after kill -9 during membership changes${redisServerNote}`,
-  () => {
-    it(
-      'adds a master, gives it slots, drains and removes it',
-      async () => {
-        dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
-        live = await startWithSpares(3, 1);
-        const spare = live.addresses[3] ?? '';
-        const died = await crashThrough([
-          {
-            words: ['add-node', spare, seed()],
-            expectDone: async () => {
-              const { nodes } = await live.topology();
-              expect(nodes.map(({ view }) => view?.lines.length)).toEqual([4, 4, 4, 4]);
-            },
-          },
-          {
-            words: [
-              'reshard',
-              seed(),
-              '--from',
-              live.idOf(1),
-              '--to',
-              live.idOf(3),
-              '--slots',
-              '40',
-              '--yes',
-            ],
-            expectDone: async () =>
-              expect(nodeById(await live.topology(), live.idOf(3))?.slotCount).toBeGreaterThan(0),
-          },
-          {
-            words: ['del-node', seed(), live.idOf(3), '--drain', '--yes'],
-            expectDone: () => expectGone(3, 3),
-          },
-        ]);
-        expect(died).toBeGreaterThan(samples);
-      },
-      timeLimitMs,
-    );
-
-    it(
-      'replaces a master by a new one, and back',
-      async () => {
-        dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
-        live = await startWithSpares(4, 1, { directives: [['cluster-migration-barrier', '100']] });
-        const replace = (old: number, fresh: number) => ({
-          words: ['replace-node', seed(), live.idOf(old), live.addresses[fresh] ?? '', '--yes'],
+describe('trib resume after kill -9 during membership changes', needs('redis-server'), () => {
+  it(
+    'adds a master, gives it slots, drains and removes it',
+    async () => {
+      dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
+      live = await startWithSpares(3, 1);
+      const spare = live.addresses[3] ?? '';
+      const died = await crashThrough([
+        {
+          words: ['add-node', spare, seed()],
           expectDone: async () => {
-            await expectGone(old, 4);
-            expect(nodeById(await live.topology(), live.idOf(fresh))?.slotCount).toBe(4096);
+            const { nodes } = await live.topology();
+            expect(nodes.map(({ view }) => view?.lines.length)).toEqual([4, 4, 4, 4]);
           },
-        });
-        const died = await crashThrough([replace(3, 4), replace(4, 3)]);
-        expect(died).toBeGreaterThan(samples);
-      },
-      timeLimitMs,
-    );
-  },
-);
+        },
+        {
+          words: ['reshard', seed(), '--from', live.idOf(1), '--to', live.idOf(3), '--slots', '40', '--yes'],
+          expectDone: async () =>
+            expect(nodeById(await live.topology(), live.idOf(3))?.slotCount).toBeGreaterThan(0),
+        },
+        {
+          words: ['del-node', seed(), live.idOf(3), '--drain', '--yes'],
+          expectDone: () => expectGone(3, 3),
+        },
+      ]);
+      expect(died).toBeGreaterThan(samples);
+    },
+    timeLimitMs,
+  );
+
+  it(
+    'replaces a master by a new one, and back',
+    async () => {
+      dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
+      live = await startWithSpares(4, 1, { directives: [['cluster-migration-barrier', '100']] });
+      const replace = (old: number, fresh: number) => ({
+        words: ['replace-node', seed(), live.idOf(old), live.addresses[fresh] ?? '', '--yes'],
+        expectDone: async () => {
+          await expectGone(old, 4);
+          expect(nodeById(await live.topology(), live.idOf(fresh))?.slotCount).toBe(4096);
+        },
+      });
+      const died = await crashThrough([replace(3, 4), replace(4, 3)]);
+      expect(died).toBeGreaterThan(samples);
+    },
+    timeLimitMs,
+  );
+});

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { describeOn, type TestEngine, titleOf } from '../helpers/engines.ts';
+import { describeOn, needs, type TestEngine, titleOf } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/intact.ts';
 import { trib } from '../helpers/run.ts';
 import { type Servers, startServers, until } from '../helpers/servers.ts';
@@ -49,34 +49,38 @@ const ways: readonly (readonly TestEngine[])[] = [
 for (const [from, ...steps] of ways) {
   if (from === undefined) continue;
   describeOn([from], () => {
-    it(`A cluster is upgraded to ${steps.map(titleOf).join(', then ')} while clients write`, async () => {
-      const running: Servers[] = [];
-      try {
-        const old = await startServers(Array(6).fill(from));
-        running.push(old);
-        const made = await trib(['create', ...old.addresses, '--replicas', '1', '--yes', '--wait']);
-        expect([made.code, made.stderr]).toEqual([0, '']);
-        const port = old.nodes[0]?.port ?? 0;
-        const dataset = makeDataset(keyCount, seed, Date.now());
-        await loadDataset(port, dataset);
-        const traffic = startTraffic(port);
-        await until(() => traffic.writes > 200, 'traffic');
-        let member = old.addresses[0] ?? '';
-        for (const server of steps) {
-          const fresh = await startServers(Array(6).fill(server));
-          running.push(fresh);
-          member = await upgrade(member, fresh.addresses);
-          expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(
-            [...fresh.addresses].sort(),
-          );
+    it(
+      `A cluster is upgraded to ${steps.map(titleOf).join(', then ')} while clients write`,
+      needs(...steps),
+      async () => {
+        const running: Servers[] = [];
+        try {
+          const old = await startServers(Array(6).fill(from));
+          running.push(old);
+          const made = await trib(['create', ...old.addresses, '--replicas', '1', '--yes', '--wait']);
+          expect([made.code, made.stderr]).toEqual([0, '']);
+          const port = old.nodes[0]?.port ?? 0;
+          const dataset = makeDataset(keyCount, seed, Date.now());
+          await loadDataset(port, dataset);
+          const traffic = startTraffic(port);
+          await until(() => traffic.writes > 200, 'traffic');
+          let member = old.addresses[0] ?? '';
+          for (const server of steps) {
+            const fresh = await startServers(Array(6).fill(server));
+            running.push(fresh);
+            member = await upgrade(member, fresh.addresses);
+            expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(
+              [...fresh.addresses].sort(),
+            );
+          }
+          await expectUndisturbed(traffic);
+          const newPort = Number(member.split(':')[1]);
+          await expectNothingLost(newPort, dataset);
+          await expectNoErrors(newPort);
+        } finally {
+          await Promise.all(running.map((servers) => servers.stop()));
         }
-        await expectUndisturbed(traffic);
-        const newPort = Number(member.split(':')[1]);
-        await expectNothingLost(newPort, dataset);
-        await expectNoErrors(newPort);
-      } finally {
-        await Promise.all(running.map((servers) => servers.stop()));
-      }
-    }, 300_000);
+      },
+    );
   });
 }

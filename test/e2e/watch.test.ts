@@ -2,15 +2,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../bench/clusters.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib, tribScript } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
-import { openTerminal, skipWithoutTmux, type Terminal, tmuxNote } from '../helpers/terminal.ts';
+import { until } from '../helpers/servers.ts';
+import { openTerminal, type Terminal } from '../helpers/terminal.ts';
 
-const skips = skipWithoutRedisServer || skipWithoutTmux;
-
-describe.skipIf(skips)(`trib watch on a terminal${redisServerNote}${tmuxNote}`, () => {
+describe('trib watch on a terminal', needs('redis-server', 'tmux'), () => {
   let live: LiveCluster;
   let terminal: Terminal;
   beforeAll(async () => {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { compareCopies } from '../../src/execute/migrate/compare-copies.ts';
-import { allServers, describeOn } from '../helpers/engines.ts';
+import { allServers, describeOn, withFieldExpiry, withVectorSets } from '../helpers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/standalone.ts';
 
 const laterMs = Date.now() + 7_200_000;
@@ -64,7 +64,7 @@ describeOn(allServers, (engine) => {
     });
   });
 
-  if (engine === 'redis-8' || engine === 'valkey-9')
+  if (withFieldExpiry.includes(engine))
     it('Hashes whose fields expire at different times differ, although HGETALL returns the same', async () => {
       for (const [name, count] of [
         ['small', 2],
@@ -86,7 +86,7 @@ describeOn(allServers, (engine) => {
       }
     });
 
-  if (engine === 'redis-8')
+  if (withVectorSets.includes(engine))
     it('Vector sets are equal if they have the same elements', async () => {
       await write(0, ['VADD', 'vectors', 'VALUES', 2, 1, 2, 'a']);
       await write(1, ['VADD', 'vectors', 'VALUES', 2, 1, 3, 'a']);

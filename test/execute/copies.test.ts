@@ -4,16 +4,16 @@ import type { TribEvent } from '../../src/execute/events.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection, type RawReply } from '../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 
 // Keys of slot 0, the lowest slot of the first master: moving one slot moves them all.
 const tag =
   Array.from({ length: 200_000 }, (_, index) => String(index)).find((text) => keySlot(text) === 0) ?? '';
 const keyOf = (name: string): string => `{${tag}}:${name}`;
 
-describe.skipIf(skipWithoutRedisServer)(`Keys on both ends of a move${redisServerNote}`, () => {
+describe('Keys on both ends of a move', needs('redis-server'), () => {
   let live: LiveCluster;
   let source: RawConnection;
   let target: RawConnection;

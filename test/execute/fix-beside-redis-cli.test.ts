@@ -2,6 +2,7 @@
  * Compares trib with redis-cli: both repair the same broken states on redis-servers, one at a time. `npm run
  * test:states` tests a few hundred states and prints the table.
  */
+
 import { describe, expect, it } from 'vitest';
 import {
   allStates,
@@ -10,8 +11,8 @@ import {
   isConflict,
   type Outcome,
 } from '../helpers/broken-states.ts';
+import { needs } from '../helpers/engines.ts';
 import { faultsOf, repairWithRedisCli, repairWithTrib, tableOf, tallyOf } from '../helpers/repairs.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
 const sampleSize = all ? Number(process.env['TRIB_STATES_SAMPLE'] ?? 320) : 8;
@@ -27,7 +28,7 @@ function sample(): BrokenState[] {
   );
 }
 
-describe.skipIf(skipWithoutRedisServer)(`Broken states on redis-server${redisServerNote}`, () => {
+describe('Broken states on redis-server', needs('redis-server'), () => {
   it(
     'are repaired by trib without losing a key or overwriting a value, compared with redis-cli',
     async () => {

@@ -8,8 +8,6 @@ import { allEngines, describeOn, type TestEngine } from '../helpers/engines.ts';
 import { faultsOf, type Repaired, repairWithTrib, type Tally, tableOf, tallyOf } from '../helpers/repairs.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
-const only = process.env['TRIB_STATES_ENGINE'];
-const engines = allEngines.filter((engine) => only === undefined || engine === only);
 /** Number of slots that are broken at the same time in one cluster. */
 const batchSize = 1408;
 const firstSlot = 100;
@@ -40,7 +38,7 @@ function batches(engine: TestEngine): Map<number, BrokenState>[] {
   );
 }
 
-describeOn(engines, (engine) => {
+describeOn(allEngines, (engine) => {
   const rows: [string, Tally][] = [];
 
   it.each(batches(engine).map((states, index) => ({ index, states, size: states.size })))(

@@ -1,4 +1,5 @@
 /** Tests repairs while clients read and write, and after SIGKILL. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,11 +12,12 @@ import {
   isConflict,
   ownersIn,
 } from '../helpers/broken-states.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { faultsOf } from '../helpers/repairs.ts';
 import { trib } from '../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 import { slotTags } from '../helpers/slot-tags.ts';
 import { startTraffic } from '../helpers/traffic.ts';
 
@@ -53,7 +55,7 @@ async function leaveHalfMoved(cluster: LiveCluster): Promise<number> {
   return moved;
 }
 
-describe.skipIf(skipWithoutRedisServer)(`A disturbed repair${redisServerNote}`, () => {
+describe('A disturbed repair', needs('redis-server'), () => {
   it('completes half-moved slots while a client finds every key and loses no write', async () => {
     live = await startCluster(3);
     const tags = slotTags();

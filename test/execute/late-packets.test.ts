@@ -5,15 +5,16 @@ import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../../src/protocol/text/nodes.ts';
 import { sendPing } from '../helpers/bus-packets.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startAlone, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers.ts';
 
 /**
  * Redis 7.0 sets a bit for slots that their owner did not claim in its last packet. Other tools leave such bits
  * behind. With one, a late packet of the source takes a slot back after the target took it, and deletes its keys.
  */
-describe.skipIf(skipWithoutRedisServer)(`Late packets of the source${redisServerNote}`, () => {
+describe('Late packets of the source', needs('redis-server'), () => {
   let live: LiveCluster | undefined;
   afterEach(() => live?.stop());
   const dataset = makeDataset(3000, 20_251_120, Date.now());

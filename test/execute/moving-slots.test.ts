@@ -4,11 +4,11 @@ import { check } from '../../src/operations/check/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
+import { needs } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../helpers/servers.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`movingSlots${redisServerNote}`, () => {
+describe('movingSlots', needs('redis-server'), () => {
   let live: LiveCluster;
   beforeAll(async () => {
     live = await startCluster(3);

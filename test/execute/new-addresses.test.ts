@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { describeOn, type TestEngine } from '../helpers/engines.ts';
+import { describeOn, serversAnd, type TestEngine } from '../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { trib } from '../helpers/run.ts';
 import { type Servers, startServers } from '../helpers/servers.ts';
@@ -23,7 +23,7 @@ const replicasOn: Readonly<Partial<Record<TestEngine, number>>> = { 'redis-serve
 const takenOn: readonly TestEngine[] = ['bundled', 'redis-6', 'redis-server', 'valkey-9'];
 
 describe('A cluster restarted at new addresses', () => {
-  describeOn(['bundled', 'redis-6', 'redis-server', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
+  describeOn(['bundled', ...serversAnd('redis-6', 'valkey-8')], (engine) => {
     const taken = takenOn.includes(engine);
     const title = `is reconnected by trib fix, given the addresses${taken ? ', while other nodes have the former ones' : ''}, without losing a key`;
     it(title, async () => {

@@ -4,11 +4,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
-export const skipWithoutOpenssl = !hasOpenssl;
-/** For the title of a skipped test. */
-export const opensslNote = hasOpenssl ? '' : ' (skipped: openssl is not installed)';
-
 /** Paths of a certificate and its key. */
 export interface CertificateFiles {
   readonly cert: string;

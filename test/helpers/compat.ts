@@ -35,8 +35,14 @@ export interface Pair {
 /** The release that the node is limited to beside each server. */
 const releases: Readonly<Record<RealServer, ReleaseName>> = {
   'redis-6': 'redis-6.0',
+  'redis-6.2': 'redis-6.2',
   'redis-server': 'redis-7.0',
+  'redis-7.2': 'redis-7.2',
+  'redis-7.4': 'redis-7.4',
   'redis-8': 'redis-8.0',
+  // The newest Redis that the node can stand for.
+  'redis-8.6': 'redis-8.0',
+  'redis-8.8': 'redis-8.0',
   'valkey-8': 'valkey-8.1',
   'valkey-9': 'valkey-9.1',
 };

@@ -1,60 +1,61 @@
 /**
- * Lists the servers for the tests: the bundled node, the redis-server on the PATH, and those of
- * scripts/install-servers.sh. Tests that run on several of them take the server as a parameter.
+ * Repeats tests on several engines: the bundled node, the redis-server on the PATH, and the servers of
+ * scripts/install-servers.sh.
  */
-import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe } from 'vitest';
-import titles from '../../scripts/servers.json' with { type: 'json' };
+import { needs } from '../tiers/needs.ts';
+import {
+  knownServers,
+  type RealServer,
+  selectedEngines,
+  type TestEngine,
+  titleOf,
+} from '../tiers/servers.ts';
+
+export { knownServers, needs, type RealServer, type TestEngine, titleOf };
 
 const folder = process.env['TRIB_SERVERS'] ?? resolve(import.meta.dirname, '../../.servers');
+const defaultServers: readonly RealServer[] = ['redis-server', 'redis-8.8', 'valkey-9'];
 
-const programs = {
-  'redis-6': join(folder, 'redis-6/bin/redis-server'),
-  'redis-server': 'redis-server',
-  'redis-8': join(folder, 'redis-8/bin/redis-server'),
-  'valkey-8': join(folder, 'valkey-8/bin/valkey-server'),
-  'valkey-9': join(folder, 'valkey-9/bin/valkey-server'),
-} as const;
+/** The servers for a test that holds on any: those of TRIB_ENGINES, or else the default ones and `different`. */
+export function serversAnd(...different: readonly RealServer[]): readonly RealServer[] {
+  const wanted = selectedEngines ?? [...defaultServers, ...different];
+  return knownServers.filter((server) => wanted.includes(server));
+}
 
-export type RealServer = keyof typeof programs;
-export type TestEngine = 'bundled' | RealServer;
-
-export const allServers = Object.keys(programs) as readonly RealServer[];
+export const allServers = serversAnd();
 export const allEngines: readonly TestEngine[] = ['bundled', ...allServers];
 
 /** Returns the path of a server's program, or its name on the PATH. */
 export function programOf(server: RealServer): string {
-  return programs[server];
+  if (server === 'redis-server') return server;
+  return join(folder, server, 'bin', server.startsWith('valkey') ? 'valkey-server' : 'redis-server');
 }
 
-export function titleOf(engine: TestEngine): string {
-  return engine === 'bundled' ? 'bundled nodes' : titles[engine];
+/** Options for `startCluster` of trib/testing: bundled nodes run in this process, real servers in their own. */
+export function on(engine: TestEngine): { readonly engine?: string } {
+  return engine === 'bundled' ? {} : { engine: programOf(engine) };
 }
 
-/** Returns the directives that allow DEBUG. Redis 6.0 has none and always allows it. */
+/** The engines that have vector sets, and those whose hash fields can expire. */
+export const withVectorSets: readonly TestEngine[] = ['bundled', 'redis-8', 'redis-8.6', 'redis-8.8'];
+export const withFieldExpiry: readonly TestEngine[] = [...withVectorSets, 'redis-7.4', 'valkey-9'];
+
+/** True for Redis 6.0 and 6.2. */
+export function isRedis6(engine: string): boolean {
+  return engine.startsWith('redis-6');
+}
+
+/** Returns the directives that allow DEBUG. Redis 6 has none and always allows it. */
 export function allowDebug(engine: TestEngine | 'bundled-process'): readonly string[] {
-  return engine === 'redis-6' ? [] : ['--enable-debug-command', 'yes'];
+  return isRedis6(engine) ? [] : ['--enable-debug-command', 'yes'];
 }
 
-export function isInstalled(engine: TestEngine): boolean {
-  if (engine === 'bundled') return true;
-  if (engine === 'redis-server') return spawnSync('redis-server', ['--version']).status === 0;
-  return existsSync(programOf(engine));
-}
-
-/** With TRIB_REQUIRE_REDIS_SERVER, tests fail instead of being skipped if a server is missing. */
-const requiresAll = process.env['TRIB_REQUIRE_REDIS_SERVER'] !== undefined;
-
-/** Defines the tests for each engine. If an engine is not installed, its tests are skipped and their title says why. */
+/** Defines the tests for each engine: in `npm test` for bundled nodes, in `npm run test:servers` for the others. */
 export function describeOn<Engine extends TestEngine>(
   engines: readonly Engine[],
   tests: (engine: Engine) => void,
 ): void {
-  for (const engine of engines) {
-    const skips = !requiresAll && !isInstalled(engine);
-    const note = skips ? ' (skipped: it is not installed; see scripts/install-servers.sh)' : '';
-    describe.skipIf(skips)(`on ${titleOf(engine)}${note}`, () => tests(engine));
-  }
+  for (const engine of engines) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
 }

@@ -2,12 +2,14 @@
  * Runs tests of applications on a single server and on a cluster, with both redis-server and the bundled node. The
  * expected results are always the same; redis-server is the reference.
  */
+
 import { Cluster, type ClusterOptions, Redis, type RedisOptions } from 'ioredis';
 import { createClient, createCluster, type RespVersions } from 'redis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
+import { needs } from './engines.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import { RawConnection } from './raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from './servers.ts';
+import { until } from './servers.ts';
 import { type StandaloneEngine, startStandalone } from './standalone.ts';
 
 const MODES = ['single', 'cluster'] as const;
@@ -141,19 +143,17 @@ async function join(cluster: MixedCluster): Promise<void> {
   }, 'all to know the replicas');
 }
 
-/** Defines the tests for each mode and engine. The servers run during all tests of the file. */
+/** Defines the tests for each mode and engine. */
 export function describePlaces(tests: (place: Place) => void, { replicas = 0 }: PlaceOptions = {}): void {
   const places = MODES.flatMap((mode) => ENGINES.map((engine) => new Place(mode, engine, replicas)));
-  const used = places.filter(({ engine }) => engine === 'bundled' || !skipWithoutRedisServer);
-  beforeAll(async () => {
-    for (const place of used) await place.start();
-    await Promise.all(used.map((place) => place.ready()));
-  });
-  afterAll(() => Promise.all(used.map((place) => place.stop())));
   for (const place of places) {
-    const note = place.engine === 'redis-server' ? redisServerNote : '';
     const title = place.mode === 'single' ? 'one server' : 'a cluster';
-    describe.skipIf(!used.includes(place))(`${title}, ${place.engine}${note}`, () => {
+    describe(`${title}, ${place.engine}`, needs(place.engine), () => {
+      beforeAll(async () => {
+        await place.start();
+        await place.ready();
+      });
+      afterAll(() => place.stop());
       beforeEach(() => place.flush());
       afterEach(() => place.endTest());
       tests(place);

@@ -1,8 +1,3 @@
-/**
- * Starts servers of any engine on free ports, each in its own folder, and stops them. Decides whether tests that need
- * redis-server are skipped.
- */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,13 +7,6 @@ import { systemRandom } from '../../src/core/random.ts';
 import { isRunning, stopProcesses } from '../../src/local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../src/local/start.ts';
 import { programOf, type TestEngine } from './engines.ts';
-
-/** With TRIB_REQUIRE_REDIS_SERVER, tests fail instead of being skipped if redis-server is missing. */
-export const hasRedisServer = spawnSync('redis-server', ['--version']).status === 0;
-export const skipWithoutRedisServer =
-  !hasRedisServer && process.env['TRIB_REQUIRE_REDIS_SERVER'] === undefined;
-/** For the title of a skipped test. */
-export const redisServerNote = skipWithoutRedisServer ? ' (skipped: redis-server is not installed)' : '';
 
 export interface Servers {
   readonly nodes: readonly RunningNode[];

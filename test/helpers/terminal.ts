@@ -2,7 +2,7 @@
  * A terminal of a fixed size with a shell in it, driven as a person does: keys in, the screen out. tmux draws the screen,
  * on a server of its own that ends with the terminal.
  */
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,11 +12,6 @@ import { tribScript } from './run.ts';
 import { until } from './servers.ts';
 
 const execute = promisify(execFile);
-
-const hasTmux = spawnSync('tmux', ['-V']).status === 0;
-export const skipWithoutTmux = !hasTmux && process.env['TRIB_REQUIRE_REDIS_SERVER'] === undefined;
-/** For the title of a test that is skipped then. */
-export const tmuxNote = skipWithoutTmux ? ' (skipped: tmux is not installed)' : '';
 
 export interface Terminal {
   /** Where the shell starts, and trib keeps its state. */

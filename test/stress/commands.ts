@@ -3,14 +3,14 @@
  * data must be the same; hashes also beside Redis 8 and Valkey 9. What differs is told as the shortest list of commands that shows it.
  */
 import { differenceIn } from '../helpers/differences.ts';
-import { isInstalled, type RealServer } from '../helpers/engines.ts';
+import type { RealServer } from '../helpers/engines.ts';
 import { startDataTrial, startHashTrial, startRoutingTrial } from '../helpers/trials.ts';
 
 const rounds = Number(process.argv[2] ?? 1000);
 const firstRound = Number(process.argv[3] ?? Date.now() % 1_000_000);
 const told = new Set<string>();
 const newer: readonly RealServer[] = ['redis-8', 'valkey-9'];
-const hashTrials = newer.filter(isInstalled).map((server) => () => startHashTrial(server));
+const hashTrials = newer.map((server) => () => startHashTrial(server));
 for (const start of [startRoutingTrial, startDataTrial, ...hashTrials]) {
   const trial = await start();
   try {

@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
+import { needs } from '../../helpers/engines.ts';
 import { type LiveCluster, startAlone } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 const sourcePassword = 'hunter2-is-secret';
@@ -80,7 +81,7 @@ function sortedLines(text: string): string[] {
   return plain.trim().split('\n').sort();
 }
 
-describe.skipIf(skipWithoutRedisServer)(`commands of redis-cli --cluster${redisServerNote}`, () => {
+describe('commands of redis-cli --cluster', needs('redis-server'), () => {
   let bench: Bench;
   let source: Standalone;
   beforeAll(async () => {
@@ -285,7 +286,7 @@ describe.skipIf(skipWithoutRedisServer)(`commands of redis-cli --cluster${redisS
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`command lines of redis-trib.rb${redisServerNote}`, () => {
+describe('command lines of redis-trib.rb', needs('redis-server'), () => {
   let bench: Bench;
   let source: Standalone;
   beforeAll(async () => {

@@ -6,11 +6,12 @@ import { Cluster } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/core/clock.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { type Engine, engines } from '../../../src/local/engine.ts';
+import { engines } from '../../../src/local/engine.ts';
 import { makeTlsFiles, type TlsFiles, tlsFilesOf } from '../../../src/local/tls.ts';
+import { describeOn, needs } from '../../helpers/engines.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { redisCli, trib, tribScript } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 
 const password = `hunter2 is "secret"`;
 const env = { REDISCLI_AUTH: password };
@@ -68,56 +69,57 @@ function textOf(file: string): string {
   }
 }
 
-const anEngine = (engine: Engine) => ({
-  name: `${engine}${engine === 'redis-server' ? redisServerNote : ''}`,
-  skip: engine === 'redis-server' && skipWithoutRedisServer,
-  flags: ['--engine', engine],
-});
+describeOn(engines, (engine) => {
+  const flags = ['--engine', engine];
 
-describe.each(engines.map(anEngine))('trib up with $name', ({ skip, flags }) => {
-  it.skipIf(skip)('--askpass protects the nodes, leaks no password, and allows failovers', async () => {
-    const cluster = await up([...flags, '--keep', '--node-timeout', '1000'], env);
-    expect(cluster.user).toBe('default');
-    expect(everythingAbout(cluster)).not.toMatch(/hunter2|REDISCLI_AUTH/);
-    const port = firstPort(cluster);
+  it(
+    '--askpass protects the nodes, leaks no password, and allows failovers',
+    needs('redis-cli'),
+    async () => {
+      const cluster = await up([...flags, '--keep', '--node-timeout', '1000'], env);
+      expect(cluster.user).toBe('default');
+      expect(everythingAbout(cluster)).not.toMatch(/hunter2|REDISCLI_AUTH/);
+      const port = firstPort(cluster);
 
-    expect((await redisCli(['-p', String(port), 'ping'])).stdout).toContain('NOAUTH');
-    expect((await redisCli(['-p', String(port), 'ping'], { env })).stdout).toBe('PONG\n');
-    expect((await trib(['check', `127.0.0.1:${port}`], { env })).code).toBe(0);
-    expect((await trib(['status', '--dir', dir], { env })).code).toBe(0);
-    const withoutPassword = await trib(['status', '--dir', dir]);
-    expect([withoutPassword.code, withoutPassword.stderr]).toEqual([
-      4,
-      expect.stringMatching(/^The cluster in \S+ has a password, and none was given\.\n/),
-    ]);
+      expect((await redisCli(['-p', String(port), 'ping'])).stdout).toContain('NOAUTH');
+      expect((await redisCli(['-p', String(port), 'ping'], { env })).stdout).toBe('PONG\n');
+      expect((await trib(['check', `127.0.0.1:${port}`], { env })).code).toBe(0);
+      expect((await trib(['status', '--dir', dir], { env })).code).toBe(0);
+      const withoutPassword = await trib(['status', '--dir', dir]);
+      expect([withoutPassword.code, withoutPassword.stderr]).toEqual([
+        4,
+        expect.stringMatching(/^The cluster in \S+ has a password, and none was given\.\n/),
+      ]);
 
-    const replica = cluster.processes.slice(1).map(({ port: other }) => other);
-    process.kill(cluster.processes[0]?.pid ?? 0, 'SIGKILL');
-    await until(async () => {
-      const roles = await Promise.all(replica.map((other) => askWithPassword(other, 'ROLE')));
-      return roles.filter((role) => role.includes('master')).length === 3;
-    }, 'a replica to take over');
-    expect(everythingAbout(cluster)).not.toContain('hunter2');
+      const replica = cluster.processes.slice(1).map(({ port: other }) => other);
+      process.kill(cluster.processes[0]?.pid ?? 0, 'SIGKILL');
+      await until(async () => {
+        const roles = await Promise.all(replica.map((other) => askWithPassword(other, 'ROLE')));
+        return roles.filter((role) => role.includes('master')).length === 3;
+      }, 'a replica to take over');
+      expect(everythingAbout(cluster)).not.toContain('hunter2');
 
-    // The killed node returns as a replica and logs in to its new master.
-    const again = ['up', '--dir', dir, '--detach'];
-    const wrong = await trib([...again, '--askpass'], { input: 'hunter3\n' });
-    expect([wrong.code, wrong.stderr]).toEqual([
-      4,
-      expect.stringContaining('was made with another password.'),
-    ]);
-    const missing = await trib(again);
-    expect([missing.code, missing.stderr]).toEqual([4, expect.stringContaining('and none was given.')]);
-    expect((await trib(again, { env })).code).toBe(0);
-    expect(await askWithPassword(port, 'ROLE')).toContain('connected');
+      // The killed node returns as a replica and logs in to its new master.
+      const again = ['up', '--dir', dir, '--detach'];
+      const wrong = await trib([...again, '--askpass'], { input: 'hunter3\n' });
+      expect([wrong.code, wrong.stderr]).toEqual([
+        4,
+        expect.stringContaining('was made with another password.'),
+      ]);
+      const missing = await trib(again);
+      expect([missing.code, missing.stderr]).toEqual([4, expect.stringContaining('and none was given.')]);
+      expect((await trib(again, { env })).code).toBe(0);
+      expect(await askWithPassword(port, 'ROLE')).toContain('connected');
 
-    const down = await trib(['down', '--dir', dir, '--purge']);
-    expect(down.stdout).toContain('Stopped 6 nodes; the cluster in');
-    expect(readdirSync(parent)).toEqual([]);
-  });
+      const down = await trib(['down', '--dir', dir, '--purge']);
+      expect(down.stdout).toContain('Stopped 6 nodes; the cluster in');
+      expect(readdirSync(parent)).toEqual([]);
+    },
+  );
 
-  it.skipIf(skip)(
+  it(
     '--user and --tls accept only this user, over TLS with generated certificates',
+    needs('redis-cli'),
     async () => {
       const made = await up([...flags, '--tls', '--user', 'bob'], env);
       expect(made).toMatchObject({ user: 'bob', tls: tlsFilesOf(dir, 'made') });
@@ -153,7 +155,7 @@ describe.each(engines.map(anEngine))('trib up with $name', ({ skip, flags }) => 
     },
   );
 
-  it.skipIf(skip)('--cert, --key and --cacert use existing certificates and keep them', async () => {
+  it('--cert, --key and --cacert use existing certificates and keep them', async () => {
     await makeTlsFiles(parent, systemClock, systemRandom);
     const { cacert, cert, key } = tlsFilesOf(parent, 'made');
     const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];

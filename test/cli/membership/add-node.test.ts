@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { needs } from '../../helpers/engines.ts';
 import { redisCli, trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
 const library = '#!lua name=mylib\nredis.register_function("f", function() return 1 end)';
 
-describe.skipIf(skipWithoutRedisServer)(`trib add-node${redisServerNote}`, () => {
+describe('trib add-node', needs('redis-server'), () => {
   let live: ClusterWithSpares;
   let seed: string;
   beforeAll(async () => {

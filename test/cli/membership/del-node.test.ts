@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
-import { describeOn } from '../../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/intact.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 import { startTraffic } from '../../helpers/traffic.ts';
 
@@ -36,7 +36,7 @@ async function expectToStay(port: number, ...others: number[]): Promise<void> {
   }
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib del-node${redisServerNote}`, () => {
+describe('trib del-node', needs('redis-server'), () => {
   it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
     // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
     live = await startWithSpares(6, 2, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
@@ -156,7 +156,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib del-node${redisServerNote}`, () =>
 });
 
 /** The tests above run on Redis 7.0. */
-describeOn(['bundled', 'redis-6', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
+describeOn(allEngines, (engine) => {
   it('trib del-node drains and removes a master', async () => {
     live = await startWithSpares(4, 0, { engine });
     const [, seed = ''] = live.addresses;

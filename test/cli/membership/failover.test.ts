@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { describeOn } from '../../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
 import { trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
 let live: ClusterWithSpares;
@@ -18,7 +18,7 @@ async function failing(index: number, by: number): Promise<boolean> {
   return lines.some((line) => line.startsWith(live.idOf(index)) && /\bfail\b(?!\?)/.test(line));
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib failover${redisServerNote}`, () => {
+describe('trib failover', needs('redis-server'), () => {
   it('returns when all nodes agree on the new master and the old one replicates from it, without losing a write', async () => {
     live = await startWithSpares(6, 0, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
     const [seed = ''] = live.addresses;
@@ -104,7 +104,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib failover${redisServerNote}`, () =>
 });
 
 /** The tests above run on Redis 7.0. */
-describeOn(['bundled', 'redis-6', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
+describeOn(allEngines, (engine) => {
   it('trib failover promotes a replica', async () => {
     live = await startWithSpares(3, 1, { engine });
     const seed = live.addresses[1] ?? '';

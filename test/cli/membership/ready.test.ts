@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
+import { needs } from '../../helpers/engines.ts';
 import { trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -30,7 +30,7 @@ async function standingStill(index: number, work: () => Promise<void>): Promise<
   }
 }
 
-describe.skipIf(skipWithoutRedisServer)(`trib set-timeout${redisServerNote}`, () => {
+describe('trib set-timeout', needs('redis-server'), () => {
   it('prints the lines of redis-cli, and reports nodes that cannot save the timeout', async () => {
     live = await startWithSpares(3, 0);
     const [seed = ''] = live.addresses;
@@ -80,8 +80,8 @@ describe.skipIf(skipWithoutRedisServer)(`trib set-timeout${redisServerNote}`, ()
 describe('trib set-timeout with configuration files', () => {
   const programs: [string, string[]][] = [
     ['bundled node', [process.execPath, join(root, 'bin/trib-node.js')]],
+    ['redis-server', ['redis-server']],
   ];
-  if (!skipWithoutRedisServer) programs.push(['redis-server', ['redis-server']]);
 
   it.each(programs)('saves the timeout to the configuration file of a %s', async (_, program) => {
     const dir = mkdtempSync(join(tmpdir(), 'trib-conf-'));
@@ -112,7 +112,7 @@ describe('trib set-timeout with configuration files', () => {
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`trib wait${redisServerNote}`, () => {
+describe('trib wait', needs('redis-server'), () => {
   it('returns when the condition holds, or exits 6 and lists what is missing', async () => {
     live = await startWithSpares(6, 0, { replicas: 1 });
     const [seed = ''] = live.addresses;
@@ -154,7 +154,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib wait${redisServerNote}`, () => {
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`trib call${redisServerNote}`, () => {
+describe('trib call', needs('redis-server'), () => {
   it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
     live = await startWithSpares(3, 0);
     const [seed = ''] = live.addresses;

@@ -1,17 +1,17 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
-import { describeOn } from '../../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/intact.ts';
 import { trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 import { startTraffic } from '../../helpers/traffic.ts';
 
 let live: ClusterWithSpares;
 afterEach(() => live?.stop());
 
-describe.skipIf(skipWithoutRedisServer)(`trib replace-node and drain${redisServerNote}`, () => {
+describe('trib replace-node and drain', needs('redis-server'), () => {
   it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
     live = await startWithSpares(6, 2, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
     const seed = live.addresses[1] ?? '';
@@ -125,7 +125,7 @@ describe.skipIf(skipWithoutRedisServer)(`trib replace-node and drain${redisServe
 });
 
 /** The tests above run on Redis 7.0. */
-describeOn(['bundled', 'redis-6', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
+describeOn(allEngines, (engine) => {
   it('trib replace-node replaces a master under traffic without losing a write', async () => {
     live = await startWithSpares(3, 1, { engine });
     const [, seed = '', , spare = ''] = live.addresses;

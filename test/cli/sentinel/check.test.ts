@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { describeOn } from '../../helpers/engines.ts';
+import { describeOn, serversAnd } from '../../helpers/engines.ts';
 import { type LiveGroup, startGroup } from '../../helpers/live-group.ts';
 import { trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
 
-describeOn(['redis-6', 'redis-server', 'redis-8', 'valkey-9'], (engine) => {
+describeOn(serversAnd('redis-6'), (engine) => {
   let group: LiveGroup;
   beforeAll(async () => {
     group = await startGroup({ servers: [engine, engine], sentinels: [engine, engine, engine] });

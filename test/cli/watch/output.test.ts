@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../../helpers/engines.ts';
 import { type LiveCluster, startCluster } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { trib } from '../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { watchUntil } from '../../helpers/watch-lines.ts';
 
 const password = 'open-sesame';
@@ -106,7 +107,7 @@ async function untilWatched(port: number): Promise<void> {
   connection.close();
 }
 
-describe.skipIf(skipWithoutRedisServer)(`load of trib watch${redisServerNote}`, () => {
+describe('load of trib watch', needs('redis-server'), () => {
   it('is a few short commands a second for each node', async () => {
     const live = await startCluster(3);
     try {

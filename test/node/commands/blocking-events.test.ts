@@ -1,7 +1,9 @@
 /** Compares the notifications with redis-server when a write serves a blocked client. */
+
 import { describe, expect, it } from 'vitest';
 import { type Command, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 import { Subscriber } from '../../helpers/subscriber.ts';
 
 /** `waits` is the command of the blocked client. */
@@ -26,7 +28,7 @@ const scenes: Record<string, { waits: Command; script: readonly Command[] }> = {
   'BZMPOP of all': { waits: 'BZMPOP 0 1 a MIN COUNT 5', script: ['ZADD a 1 x 2 y'] },
 };
 
-describe.skipIf(skipWithoutRedisServer)(`notifications for blocked clients${redisServerNote}`, () => {
+describe('notifications for blocked clients', needs('redis-server'), () => {
   const pair = usePair();
 
   it.each(Object.entries(scenes))('%s', async (_name, { waits, script }) => {

@@ -1,7 +1,8 @@
 /** Compares the notifications of hash and set commands, and the number of writes that they count, with redis-server. */
+
 import { describe, expect, it } from 'vitest';
 import { type Command, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   hashes: [
@@ -46,28 +47,25 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `notifications and write counts of collections${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('notifications and write counts of collections', needs('redis-server'), () => {
+  const pair = usePair();
 
-    it.each(Object.entries(scripts))('%s', async (_name, script) => {
-      await pair().reset();
-      const changes = (): Promise<number[]> =>
-        Promise.all(
-          [pair().redis, pair().node].map(async (server) =>
-            Number(await server.info('rdb_changes_since_last_save')),
-          ),
-        );
-      const before = await changes();
-      const heard = await pair().listen('KEAn');
-      // The members are chosen at random, so do not compare the replies.
-      await pair().run(script);
-      const { redis, node } = await heard();
-      const after = await changes();
-      expect((after[1] ?? 0) - (before[1] ?? 0)).toBe((after[0] ?? 0) - (before[0] ?? 0));
-      expect(redis.length).toBeGreaterThan(script.length);
-      expect(node).toEqual(redis);
-    });
-  },
-);
+  it.each(Object.entries(scripts))('%s', async (_name, script) => {
+    await pair().reset();
+    const changes = (): Promise<number[]> =>
+      Promise.all(
+        [pair().redis, pair().node].map(async (server) =>
+          Number(await server.info('rdb_changes_since_last_save')),
+        ),
+      );
+    const before = await changes();
+    const heard = await pair().listen('KEAn');
+    // The members are chosen at random, so do not compare the replies.
+    await pair().run(script);
+    const { redis, node } = await heard();
+    const after = await changes();
+    expect((after[1] ?? 0) - (before[1] ?? 0)).toBe((after[0] ?? 0) - (before[0] ?? 0));
+    expect(redis.length).toBeGreaterThan(script.length);
+    expect(node).toEqual(redis);
+  });
+});

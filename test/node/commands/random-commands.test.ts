@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { differenceIn } from '../../helpers/differences.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { describeOn, needs } from '../../helpers/engines.ts';
 import { startDataTrial, startHashTrial, startRoutingTrial, type Trial } from '../../helpers/trials.ts';
 
 /** `npm run test:commands` runs any number of rounds. */
@@ -22,10 +21,10 @@ function giveTheSame(start: () => Promise<Trial>): void {
   });
 }
 
-describe.skipIf(skipWithoutRedisServer).each([
+describe.each([
   ['alone', startDataTrial],
   ['in a cluster with moving slots', startRoutingTrial],
-])(`random commands on redis-server and a bundled node %s${redisServerNote}`, (_, start) =>
+])('random commands on redis-server and a bundled node %s', needs('redis-server'), (_, start) =>
   giveTheSame(start),
 );
 

@@ -1,10 +1,12 @@
 /** Compares commands that no other test covers: QUIT, commands for replicas and clusters, and wrong arguments. */
+
 import { describe, expect, it } from 'vitest';
 import { allRows } from '../../../src/node/command-list.ts';
 import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`miscellaneous commands${redisServerNote}`, () => {
+describe('miscellaneous commands', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {
@@ -76,7 +78,7 @@ describe.skipIf(skipWithoutRedisServer)(`miscellaneous commands${redisServerNote
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`cluster commands on a single node${redisServerNote}`, () => {
+describe('cluster commands on a single node', needs('redis-server'), () => {
   const pair = usePair({ directives: ['--cluster-enabled', 'yes'] });
 
   it('CLUSTER INFO agrees once the servers have counted the masters', async () => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigStore } from '../../../src/node/config/store.ts';
+import { needs } from '../../helpers/engines.ts';
 import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 /** Directives that depend on how each server was started. */
@@ -39,39 +39,36 @@ it('CONFIG GET with a pattern leaves out what tools cannot set again and do not 
   }
 });
 
-describe.skipIf(skipWithoutRedisServer)(
-  `configuration directives compared with redis-server${redisServerNote}`,
-  () => {
-    let redis: Standalone;
-    beforeAll(async () => {
-      redis = await startStandalone('redis-server');
-    });
-    afterAll(() => redis.stop());
+describe('configuration directives compared with redis-server', needs('redis-server'), () => {
+  let redis: Standalone;
+  beforeAll(async () => {
+    redis = await startStandalone('redis-server');
+  });
+  afterAll(() => redis.stop());
 
-    it('have the same names and defaults', async () => {
-      const theirs = { ...(await configOf(redis.client, '*')), ...(await configOf(redis.client, ...hidden)) };
-      const nodes = Object.fromEntries(limitedStore().matching(['*', ...hidden]));
-      for (const name of ofTheProcess) {
-        expect(Object.keys(nodes)).toContain(name);
-        delete theirs[name];
-        delete nodes[name];
-      }
-      expect(nodes).toEqual(theirs);
-    });
+  it('have the same names and defaults', async () => {
+    const theirs = { ...(await configOf(redis.client, '*')), ...(await configOf(redis.client, ...hidden)) };
+    const nodes = Object.fromEntries(limitedStore().matching(['*', ...hidden]));
+    for (const name of ofTheProcess) {
+      expect(Object.keys(nodes)).toContain(name);
+      delete theirs[name];
+      delete nodes[name];
+    }
+    expect(nodes).toEqual(theirs);
+  });
 
-    it('reject the same changes at run time', async () => {
-      const store = limitedStore();
-      const context = { loading: false, mayChangeProtected: false };
-      for (const [name] of store.matching(['*', ...hidden])) {
-        const refusal = store.setAll([[name, 'certainly-no-value']], context);
-        // Text directives accept any value. Do not change them in the running redis-server.
-        if (refusal === undefined) continue;
-        const answer = await redis.client.call('CONFIG', 'SET', name, 'certainly-no-value');
-        expect({ name, refusal }).toEqual({
-          name,
-          refusal: answer instanceof Error ? answer.message : answer,
-        });
-      }
-    });
-  },
-);
+  it('reject the same changes at run time', async () => {
+    const store = limitedStore();
+    const context = { loading: false, mayChangeProtected: false };
+    for (const [name] of store.matching(['*', ...hidden])) {
+      const refusal = store.setAll([[name, 'certainly-no-value']], context);
+      // Text directives accept any value. Do not change them in the running redis-server.
+      if (refusal === undefined) continue;
+      const answer = await redis.client.call('CONFIG', 'SET', name, 'certainly-no-value');
+      expect({ name, refusal }).toEqual({
+        name,
+        refusal: answer instanceof Error ? answer.message : answer,
+      });
+    }
+  });
+});

@@ -8,7 +8,8 @@ import { loadConfigText } from '../../../src/node/config/load.ts';
 import { rewriteConfigFile, rewriteConfigText } from '../../../src/node/config/rewrite.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
 import { startNode } from '../../../src/node/node.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 import { TextSocket } from '../../helpers/text-socket.ts';
 
 const example = `# The first comment
@@ -110,7 +111,7 @@ latency-tracking-info-percentiles 50 99 99.9
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it.skipIf(skipWithoutRedisServer)(`writes the same file as redis-server${redisServerNote}`, async () => {
+  it('writes the same file as redis-server', needs('redis-server'), async () => {
     const dir = mkdtempSync(join(tmpdir(), 'trib-rewrite-'));
     const own = ['port 0', `unixsocket ${join(dir, 'socket')}`, `dir ${dir}`].join('\n');
     const path = join(dir, 'redis.conf');

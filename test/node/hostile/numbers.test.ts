@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const INT64_MAX = '9223372036854775807';
 const INT64_MIN = '-9223372036854775808';
@@ -184,7 +184,7 @@ function script(commands: readonly string[]): Command[] {
   );
 }
 
-describe.skipIf(skipWithoutRedisServer)(`out-of-range numbers${redisServerNote}`, () => {
+describe('out-of-range numbers', needs('redis-server'), () => {
   itAnswersAlike(
     usePair(),
     Object.fromEntries(Object.entries(templates).map(([name, commands]) => [name, script(commands)])),

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { bounded } from '../../helpers/bounded.ts';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const key = 'a'.repeat(500);
 /** A backtracking matcher would need exponential time for this pattern. */
 const stars = `${'a*'.repeat(30)}b`;
 
-describe.skipIf(skipWithoutRedisServer)(`malicious patterns${redisServerNote}`, () => {
+describe('malicious patterns', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { bounded } from '../../helpers/bounded.ts';
 import { usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 /**
  * Sends these bytes (latin1), ends the stream and returns everything that the server sends until
@@ -66,7 +66,7 @@ const withoutPassword: Readonly<Record<string, string>> = {
   'HELLO with a wrong password': request(['HELLO', '3', 'AUTH', 'default', 'x']),
 };
 
-describe.skipIf(skipWithoutRedisServer)(`invalid requests${redisServerNote}`, () => {
+describe('invalid requests', needs('redis-server'), () => {
   const pair = usePair();
   const both = (bytes: string): Promise<string[]> =>
     Promise.all([pair().redis, pair().node].map(({ port }) => answerTo(port, bytes)));

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { bounded } from '../../helpers/bounded.ts';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);
 
-describe.skipIf(skipWithoutRedisServer)(`malicious scripts${redisServerNote}`, () => {
+describe('malicious scripts', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

@@ -2,11 +2,13 @@
  * Compares the notifications for expired keys with redis-server: for keys that are accessed, and
  * for those that are not.
  */
+
 import { describe, expect, it } from 'vitest';
 import { usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`notifications for expired keys${redisServerNote}`, () => {
+describe('notifications for expired keys', needs('redis-server'), () => {
   const pair = usePair();
 
   it.each([

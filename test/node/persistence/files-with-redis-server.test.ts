@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { allTypeCommands } from '../../helpers/all-types.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 const IN_AN_HOUR = 3_600_000;
 
-describe.skipIf(skipWithoutRedisServer)(`RDB files shared with redis-server${redisServerNote}`, () => {
+describe('RDB files shared with redis-server', needs('redis-server'), () => {
   let dir = '';
   const running: Standalone[] = [];
   const file = (): string => join(dir, 'dump.rdb');

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
+import { needs } from '../../helpers/engines.ts';
 import { keysOfRdb } from '../../helpers/rdb-file.ts';
 import { until } from '../../helpers/servers.ts';
 import { type SmallDisk, skipWithoutSmallDisk, smallDisk, smallDiskNote } from '../../helpers/small-disk.ts';
@@ -9,7 +10,7 @@ import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 const MISCONF = /^MISCONF Redis is configured to save RDB snapshots/;
 
-describe.skipIf(skipWithoutSmallDisk)(`saves on a full disk${smallDiskNote}`, () => {
+describe.skipIf(skipWithoutSmallDisk)(`saves on a full disk${smallDiskNote}`, needs('mount'), () => {
   let disk: SmallDisk;
   let dir = '';
   let node: Standalone;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { recordedFile } from '../../fixtures/rdb/files.ts';
+import { needs } from '../../helpers/engines.ts';
 import { plainOf, readData } from '../../helpers/readable-data.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
 import { startStandalone } from '../../helpers/standalone.ts';
 
 const LATER = 4_102_444_800_000;
@@ -103,8 +103,9 @@ describe('loading files of newer servers', () => {
     expect(log.join('')).toContain('key "vectors" is a value of the module type AAAAorset');
   });
 
-  it.skipIf(skipWithoutRedisServer)(
-    `keeps a stream length that differs from the number of entries, as redis-server does${redisServerNote}`,
+  it(
+    'keeps a stream length that differs from the number of entries, as redis-server does',
+    needs('redis-server'),
     async () => {
       put(recordedFile('streamLength'));
       const commands = [

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
+import { needs } from '../../helpers/engines.ts';
 import { keysOfRdb } from '../../helpers/rdb-file.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 const MISCONF = /^MISCONF Redis is configured to save RDB snapshots/;
@@ -190,47 +191,41 @@ describe('saves', () => {
 });
 
 /** Uses its own servers, because the scheduled save may still run after the test. */
-describe.skipIf(skipWithoutRedisServer)(
-  `BGSAVE in a transaction, compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('BGSAVE in a transaction, compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    it('is scheduled', () => pair().same('MULTI', 'BGSAVE', 'EXEC'));
-  },
-);
+  it('is scheduled', () => pair().same('MULTI', 'BGSAVE', 'EXEC'));
+});
 
-describe.skipIf(skipWithoutRedisServer)(
-  `SAVE, BGSAVE and DEBUG RELOAD compared with redis-server${redisServerNote}`,
-  () => {
-    itAnswersAlike(usePair(), {
-      'saves and their errors': [
-        'SAVE',
-        'SAVE now',
-        'BGSAVE later',
-        'BGSAVE SCHEDULE now',
-        'MULTI',
-        'SAVE',
-        'DISCARD',
-        'LASTSAVE 1',
-      ],
-      'DEBUG RELOAD': [
-        'SET a 1 EX 1000',
-        'SET b text',
-        'DEBUG RELOAD',
-        'GET a',
-        'OBJECT ENCODING a',
-        'OBJECT ENCODING b',
-        'DEBUG RELOAD NOSAVE',
-        'GET b',
-        'DEBUG RELOAD WRONG',
-        'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1',
-        ['RESTORE', 'c', 0, `\x00\x01x\x0a\x00${'\x00'.repeat(8)}`],
-        'GET c',
-        ['RESTORE', 'd', 0, `\x00\x01x\xff\x00${'\x00'.repeat(8)}`],
-        'DEBUG RELOAD MERGE',
-        'DEBUG SET-SKIP-CHECKSUM-VALIDATION 0',
-      ],
-      'a watched key after a reload': ['SET a 1', 'WATCH a', 'DEBUG RELOAD', 'MULTI', 'GET a', 'EXEC'],
-    });
-  },
-);
+describe('SAVE, BGSAVE and DEBUG RELOAD compared with redis-server', needs('redis-server'), () => {
+  itAnswersAlike(usePair(), {
+    'saves and their errors': [
+      'SAVE',
+      'SAVE now',
+      'BGSAVE later',
+      'BGSAVE SCHEDULE now',
+      'MULTI',
+      'SAVE',
+      'DISCARD',
+      'LASTSAVE 1',
+    ],
+    'DEBUG RELOAD': [
+      'SET a 1 EX 1000',
+      'SET b text',
+      'DEBUG RELOAD',
+      'GET a',
+      'OBJECT ENCODING a',
+      'OBJECT ENCODING b',
+      'DEBUG RELOAD NOSAVE',
+      'GET b',
+      'DEBUG RELOAD WRONG',
+      'DEBUG SET-SKIP-CHECKSUM-VALIDATION 1',
+      ['RESTORE', 'c', 0, `\x00\x01x\x0a\x00${'\x00'.repeat(8)}`],
+      'GET c',
+      ['RESTORE', 'd', 0, `\x00\x01x\xff\x00${'\x00'.repeat(8)}`],
+      'DEBUG RELOAD MERGE',
+      'DEBUG SET-SKIP-CHECKSUM-VALIDATION 0',
+    ],
+    'a watched key after a reload': ['SET a 1', 'WATCH a', 'DEBUG RELOAD', 'MULTI', 'GET a', 'EXEC'],
+  });
+});

@@ -1,8 +1,10 @@
 /** Replication between bundled nodes and redis-server, in both directions, while clients write. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
+import { needs } from '../../helpers/engines.ts';
 import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import {
   contentsOf,
   differences,
@@ -66,11 +68,8 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'bundled'],
 ];
 
-describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEngine, replicaEngine) => {
-  const needsRedis = masterEngine !== 'bundled' || replicaEngine !== 'bundled';
-  const test = it.skipIf(needsRedis && skipWithoutRedisServer);
-
-  test(`syncs while clients write (seed ${seed})`, async () => {
+describe.each(pairs)('%s as master, %s as replica', (masterEngine, replicaEngine) => {
+  it(`syncs while clients write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
     const master = await start(masterEngine);
     const replica = await start(replicaEngine);
@@ -91,7 +90,7 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     );
   });
 
-  test('resumes with a partial sync after a lost link', async () => {
+  it('resumes with a partial sync after a lost link', needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
     const master = await start(masterEngine);
     const replica = await start(replicaEngine);
@@ -110,7 +109,7 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     expect(Number(await master.info('sync_full'))).toBe(1);
   });
 
-  test('WAIT counts acknowledgements', async () => {
+  it('WAIT counts acknowledgements', needs(masterEngine, replicaEngine), async () => {
     const master = await start(masterEngine);
     const replica = await start(replicaEngine);
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
@@ -125,7 +124,7 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     expect(await replica.client.call('WAIT', 1, 100)).toBeInstanceOf(Error);
   });
 
-  test('swaps roles with a partial sync', async () => {
+  it('swaps roles with a partial sync', needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed + 1);
     // Nothing may be added to the stream between the comparison of the offsets and the swap.
     const quiet = ['--repl-ping-replica-period', '1000'];
@@ -150,7 +149,7 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     expect(await replica.info('sync_full')).toBe('0');
   });
 
-  test('supports masterauth and does not log the password', async () => {
+  it('supports masterauth and does not log the password', needs(masterEngine, replicaEngine), async () => {
     const master = await start(masterEngine, '--requirepass', 'se cret');
     await master.client.text('AUTH', 'se cret');
     const replica = await start(replicaEngine, '--masterauth', 'se cret');
@@ -161,7 +160,7 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     expect(replica.log.concat(master.log).join('\n')).not.toContain('cret');
   });
 
-  test('supports masteruser with minimal permissions', async () => {
+  it('supports masteruser with minimal permissions', needs(masterEngine, replicaEngine), async () => {
     const master = await start(masterEngine);
     await master.client.text('ACL', 'SETUSER', 'follower', 'on', '>pass', '+psync', '+replconf', '+ping');
     await master.client.text('ACL', 'SETUSER', 'default', 'resetpass', '>other');
@@ -180,55 +179,61 @@ describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEng
     expect(await replica.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(' user=(superuser) ');
   });
 
-  test('the replica keeps an expired key until the master sends DEL', async () => {
-    const master = await start(masterEngine);
-    const replica = await start(replicaEngine);
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
-    await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
-    await master.client.text('SET', 'short', 'v', 'PX', 30);
-    await master.client.call('WAIT', 1, 5000);
-    await new Promise((resolve) => setTimeout(resolve, 60));
-    expect(await replica.client.call('GET', 'short')).toBeNull();
-    expect(await replica.client.call('DBSIZE')).toBe(1);
-    expect(await master.client.call('GET', 'short')).toBeNull();
-    await until(async () => (await replica.client.call('DBSIZE')) === 0, 'the DEL');
-  });
+  it(
+    'the replica keeps an expired key until the master sends DEL',
+    needs(masterEngine, replicaEngine),
+    async () => {
+      const master = await start(masterEngine);
+      const replica = await start(replicaEngine);
+      await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
+      await linkUp(replica);
+      await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
+      await master.client.text('SET', 'short', 'v', 'PX', 30);
+      await master.client.call('WAIT', 1, 5000);
+      await new Promise((resolve) => setTimeout(resolve, 60));
+      expect(await replica.client.call('GET', 'short')).toBeNull();
+      expect(await replica.client.call('DBSIZE')).toBe(1);
+      expect(await master.client.call('GET', 'short')).toBeNull();
+      await until(async () => (await replica.client.call('DBSIZE')) === 0, 'the DEL');
+    },
+  );
 });
 
 describe.each([
   ['redis-server', 'bundled', 'redis-server'],
   ['bundled', 'bundled', 'bundled'],
-] as const)(`a chain of %s, %s and %s${redisServerNote}`, (first, second, third) => {
-  const test = it.skipIf(first === 'redis-server' && skipWithoutRedisServer);
+] as const)('a chain of %s, %s and %s', (first, second, third) => {
+  it(
+    'forwards the stream, and survives a promotion of the middle node',
+    needs(first, second, third),
+    async () => {
+      const random = seededRandom(seed + 2);
+      const [top, middle, bottom] = [await start(first), await start(second), await start(third)];
+      await fill(top.client, random, 1000);
+      await middle.client.text('REPLICAOF', '127.0.0.1', top.port);
+      await linkUp(middle);
+      const stop = startTraffic(top.client, random);
+      await bottom.client.text('REPLICAOF', '127.0.0.1', middle.port);
+      await linkUp(bottom);
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      expect(await middle.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(
+        ` addr=127.0.0.1:${top.port} `,
+      );
+      expect(await middle.client.call('CLIENT', 'KILL', 'TYPE', 'master')).toBe(1);
+      await top.client.call('CLIENT', 'KILL', 'TYPE', 'replica');
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      await stop();
+      await linkUp(middle);
+      await linkUp(bottom);
+      await expectSame(top, middle);
+      await expectSame(top, bottom);
+      expect(await middle.info('sync_full')).toBe('1');
 
-  test('forwards the stream, and survives a promotion of the middle node', async () => {
-    const random = seededRandom(seed + 2);
-    const [top, middle, bottom] = [await start(first), await start(second), await start(third)];
-    await fill(top.client, random, 1000);
-    await middle.client.text('REPLICAOF', '127.0.0.1', top.port);
-    await linkUp(middle);
-    const stop = startTraffic(top.client, random);
-    await bottom.client.text('REPLICAOF', '127.0.0.1', middle.port);
-    await linkUp(bottom);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-    expect(await middle.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(
-      ` addr=127.0.0.1:${top.port} `,
-    );
-    expect(await middle.client.call('CLIENT', 'KILL', 'TYPE', 'master')).toBe(1);
-    await top.client.call('CLIENT', 'KILL', 'TYPE', 'replica');
-    await new Promise((resolve) => setTimeout(resolve, 100));
-    await stop();
-    await linkUp(middle);
-    await linkUp(bottom);
-    await expectSame(top, middle);
-    await expectSame(top, bottom);
-    expect(await middle.info('sync_full')).toBe('1');
-
-    await middle.client.text('REPLICAOF', 'NO', 'ONE');
-    await middle.client.pipeline(Array.from({ length: 20 }, () => anyWrite(random)).flat());
-    await linkUp(bottom);
-    await expectSame(middle, bottom);
-    expect(await middle.info('sync_full')).toBe('1');
-  });
+      await middle.client.text('REPLICAOF', 'NO', 'ONE');
+      await middle.client.pipeline(Array.from({ length: 20 }, () => anyWrite(random)).flat());
+      await linkUp(bottom);
+      await expectSame(middle, bottom);
+      expect(await middle.info('sync_full')).toBe('1');
+    },
+  );
 });

@@ -2,11 +2,13 @@
  * Cuts replication links at random under write load, in both directions and in chains: no data may be lost, and
  * partial syncs must suffice.
  */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { type CuttableLink, cuttableLink } from '../../helpers/cuttable-link.ts';
+import { needs } from '../../helpers/engines.ts';
 import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
 import { anyWrite, startTraffic } from '../../helpers/write-traffic.ts';
 
@@ -72,48 +74,47 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'bundled'],
 ];
 
-describe.each(pairs)(`%s as master, %s as replica${redisServerNote}`, (masterEngine, replicaEngine) => {
-  const needsRedis = masterEngine !== 'bundled' || replicaEngine !== 'bundled';
-  const test = it.skipIf(needsRedis && skipWithoutRedisServer);
-
-  test.each([
+describe.each(pairs)('%s as master, %s as replica', (masterEngine, replicaEngine) => {
+  it.each([
     ['yes', 'disabled'],
     ['no', 'swapdb'],
-  ])(`resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`, async (sync, load) => {
-    const random = seededRandom(seed);
-    const master = await start(masterEngine, '--repl-backlog-size', '100mb', '--repl-diskless-sync', sync);
-    const replica = await start(replicaEngine, '--repl-diskless-load', load);
-    await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
-    const stop = startTraffic(master.client, random, anyWrite);
-    const link = await follow(replica, master);
-    // The first cuts hit the full sync.
-    for (let cut = 0; cut < 3; cut++) {
-      await sleep(random.below(60));
-      link.cut();
-    }
-    await until(() => isUp(replica), 'the link');
-    const fullSyncs = Number(await master.info('sync_full'));
-    for (let cut = 0; cut < CUTS; cut++) {
-      await sleep(random.below(80));
-      const before = link.connections;
-      link.cut();
-      await until(async () => link.connections > before && (await isUp(replica)), 'the link again');
-    }
-    expect(await stop()).toBeGreaterThan(0);
-    await expectSame(master, replica);
-    expect(Number(await master.info('sync_full'))).toBe(fullSyncs);
-    expect(Number(await master.info('sync_partial_ok'))).toBeGreaterThanOrEqual(CUTS);
-  });
+  ])(
+    `resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`,
+    needs(masterEngine, replicaEngine),
+    async (sync, load) => {
+      const random = seededRandom(seed);
+      const master = await start(masterEngine, '--repl-backlog-size', '100mb', '--repl-diskless-sync', sync);
+      const replica = await start(replicaEngine, '--repl-diskless-load', load);
+      await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
+      const stop = startTraffic(master.client, random, anyWrite);
+      const link = await follow(replica, master);
+      // The first cuts hit the full sync.
+      for (let cut = 0; cut < 3; cut++) {
+        await sleep(random.below(60));
+        link.cut();
+      }
+      await until(() => isUp(replica), 'the link');
+      const fullSyncs = Number(await master.info('sync_full'));
+      for (let cut = 0; cut < CUTS; cut++) {
+        await sleep(random.below(80));
+        const before = link.connections;
+        link.cut();
+        await until(async () => link.connections > before && (await isUp(replica)), 'the link again');
+      }
+      expect(await stop()).toBeGreaterThan(0);
+      await expectSame(master, replica);
+      expect(Number(await master.info('sync_full'))).toBe(fullSyncs);
+      expect(Number(await master.info('sync_partial_ok'))).toBeGreaterThanOrEqual(CUTS);
+    },
+  );
 });
 
 describe.each([
   ['redis-server', 'bundled', 'redis-server'],
   ['bundled', 'redis-server', 'bundled'],
   ['bundled', 'bundled', 'bundled'],
-] as const)(`a chain of %s, %s and %s${redisServerNote}`, (first, second, third) => {
-  const test = it.skipIf(second !== first && skipWithoutRedisServer);
-
-  test(`survives cuts of either link (seed ${seed})`, async () => {
+] as const)('a chain of %s, %s and %s', (first, second, third) => {
+  it(`survives cuts of either link (seed ${seed})`, needs(first, second, third), async () => {
     const random = seededRandom(seed + 1);
     const more = ['--repl-backlog-size', '100mb'];
     const top = await start(first, ...more);

@@ -1,9 +1,11 @@
 /** FAILOVER between bundled nodes and redis-server: no write is lost, and a partial sync suffices. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
+import { needs } from '../../helpers/engines.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
 import { anyWrite } from '../../helpers/write-traffic.ts';
 
@@ -46,11 +48,8 @@ describe.each([
   ['bundled', 'redis-server'],
   ['redis-server', 'bundled'],
   ['bundled', 'bundled'],
-] as const)(`from %s to %s${redisServerNote}`, (masterEngine, replicaEngine) => {
-  const needsRedis = masterEngine !== 'bundled' || replicaEngine !== 'bundled';
-  const test = it.skipIf(needsRedis && skipWithoutRedisServer);
-
-  test(`FAILOVER loses no write (seed ${seed})`, async () => {
+] as const)('from %s to %s', (masterEngine, replicaEngine) => {
+  it(`FAILOVER loses no write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
     const { master, replica } = await startPair([masterEngine, replicaEngine]);
     await master.client.pipeline(Array.from({ length: 300 }, () => anyWrite(random)).flat());
@@ -71,7 +70,7 @@ describe.each([
     expect(await replica.client.call('EXISTS', 'late')).toBe(0);
   });
 
-  test('FAILOVER can be aborted', async () => {
+  it('FAILOVER can be aborted', needs(masterEngine, replicaEngine), async () => {
     const { master, replica } = await startPair([masterEngine, replicaEngine]);
     const stalled = await suspend(replica, 2);
     // The sleeping replica does not acknowledge this.
@@ -87,10 +86,10 @@ describe.each([
     expect(await master.client.text('SET', 'b', '2')).toBe('OK');
     await stalled.end;
     expect(await master.info('role')).toBe('master');
-  }, 20_000);
+  });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`FAILOVER compared with redis-server${redisServerNote}`, () => {
+describe('FAILOVER compared with redis-server', needs('redis-server'), () => {
   itAnswersAlike(usePair(), {
     'FAILOVER without replicas': ['FAILOVER', 'FAILOVER ABORT', 'FAILOVER TO 127.0.0.1 1', 'FAILOVER FORCE'],
     'FAILOVER with invalid arguments': [

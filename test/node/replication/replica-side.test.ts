@@ -1,10 +1,12 @@
 /** A bundled replica of a faulty master: it keeps its data and retries. */
+
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 import { Subscriber } from '../../helpers/subscriber.ts';
 
@@ -270,7 +272,7 @@ describe('a replica', () => {
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`INFO and ROLE${redisServerNote}`, () => {
+describe('INFO and ROLE', needs('redis-server'), () => {
   const names = (text: string): string[] => text.split('\r\n').map((line) => line.split(':')[0] as string);
 
   it('have the same fields as in redis-server', async () => {

@@ -1,4 +1,5 @@
 /** A restarted master or replica resumes replication with a partial sync. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,8 +7,9 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
+import { needs } from '../../helpers/engines.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
 
 const closers: (() => unknown)[] = [];
@@ -54,12 +56,11 @@ async function follower(engine: StandaloneEngine, masterPort: number): Promise<S
   return replica;
 }
 
-describe.each(['redis-server', 'bundled'] as const)(
-  `a restart, with %s as the other node${redisServerNote}`,
-  (engine) => {
-    const test = it.skipIf(engine === 'redis-server' && skipWithoutRedisServer);
-
-    test('a master continues with its replicas, and sends DEL for keys that expired meanwhile', async () => {
+describe.each(['redis-server', 'bundled'] as const)('a restart, with %s as the other node', (engine) => {
+  it(
+    'a master continues with its replicas, and sends DEL for keys that expired meanwhile',
+    needs(engine),
+    async () => {
       const restartable = await restartableNode();
       let master = await restartable.start();
       const replica = await follower(engine, restartable.port);
@@ -80,33 +81,36 @@ describe.each(['redis-server', 'bundled'] as const)(
       await master.call('WAIT', 1, 5000);
       expect(await replica.client.call('DBSIZE')).toBe(501);
       expect(await replica.client.text('DEBUG', 'DIGEST')).toBe(await master.text('DEBUG', 'DIGEST'));
-    });
+    },
+  );
 
-    test('a replica continues from the position in its RDB file', async () => {
-      const master = await startStandalone(engine, ['--repl-diskless-sync-delay', '0']);
-      closers.push(() => master.stop());
-      const restartable = await restartableNode('--replicaof', `127.0.0.1 ${master.port}`);
-      let replica = await restartable.start();
-      const isUp = async (): Promise<boolean> => (await field(replica, 'master_link_status')) === 'up';
-      await until(isUp, 'the link');
-      await master.client.text('SELECT', 2);
-      await master.client.text('SET', 'a', '1');
-      await master.client.call('WAIT', 1, 5000);
-      await restartable.end(replica);
-      await master.client.text('SET', 'b', '2');
-      replica = await restartable.start();
-      await until(isUp, 'the link again');
-      await until(
-        async () =>
-          String(await replica.call('DEBUG', 'DIGEST')) ===
-          String(await master.client.call('DEBUG', 'DIGEST')),
-        'the same data',
-      );
-      expect(await master.info('sync_partial_ok')).toBe('1');
-      expect(await master.info('sync_full')).toBe('1');
-    });
+  it('a replica continues from the position in its RDB file', needs(engine), async () => {
+    const master = await startStandalone(engine, ['--repl-diskless-sync-delay', '0']);
+    closers.push(() => master.stop());
+    const restartable = await restartableNode('--replicaof', `127.0.0.1 ${master.port}`);
+    let replica = await restartable.start();
+    const isUp = async (): Promise<boolean> => (await field(replica, 'master_link_status')) === 'up';
+    await until(isUp, 'the link');
+    await master.client.text('SELECT', 2);
+    await master.client.text('SET', 'a', '1');
+    await master.client.call('WAIT', 1, 5000);
+    await restartable.end(replica);
+    await master.client.text('SET', 'b', '2');
+    replica = await restartable.start();
+    await until(isUp, 'the link again');
+    await until(
+      async () =>
+        String(await replica.call('DEBUG', 'DIGEST')) === String(await master.client.call('DEBUG', 'DIGEST')),
+      'the same data',
+    );
+    expect(await master.info('sync_partial_ok')).toBe('1');
+    expect(await master.info('sync_full')).toBe('1');
+  });
 
-    test('a restarted master with a new replica can become its replica with a partial sync', async () => {
+  it(
+    'a restarted master with a new replica can become its replica with a partial sync',
+    needs(engine),
+    async () => {
       const restartable = await restartableNode();
       let master = await restartable.start();
       const first = await follower(engine, restartable.port);
@@ -121,6 +125,6 @@ describe.each(['redis-server', 'bundled'] as const)(
       await until(async () => (await field(master, 'master_link_status')) === 'up', 'the link back');
       expect(await second.info('sync_partial_ok')).toBe('1');
       expect(await second.info('sync_full')).toBe('0');
-    });
-  },
-);
+    },
+  );
+});

@@ -2,12 +2,12 @@ import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 /** Runs each script without keys. */
 const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);
 
-describe.skipIf(skipWithoutRedisServer)(`EVAL compared with redis-server${redisServerNote}`, () => {
+describe('EVAL compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const load = (code: string, name = 'lib'): Command => ['FUNCTION', 'LOAD', `#!lua name=${name}\n${code}`];
 const replace = (code: string, name = 'lib'): Command => [
@@ -9,7 +9,7 @@ const replace = (code: string, name = 'lib'): Command => [
 ];
 const f = 'redis.register_function("f", function(keys, args) return {keys, args} end)';
 
-describe.skipIf(skipWithoutRedisServer)(`functions compared with redis-server${redisServerNote}`, () => {
+describe('functions compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

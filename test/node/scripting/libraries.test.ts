@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 const SEED = 20260;
 const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);
@@ -27,7 +27,7 @@ const { value } = fc.letrec<{ value: string }>((tie) => ({
   ),
 }));
 
-describe.skipIf(skipWithoutRedisServer)(`Lua libraries compared with redis-server${redisServerNote}`, () => {
+describe('Lua libraries compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

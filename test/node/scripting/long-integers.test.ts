@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { formatInteger, parseUnsigned } from '../../../src/node/scripting/lua/long-integers.ts';
 import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 
 describe('64-bit integers in scripts', () => {
   it.each([
@@ -62,55 +62,50 @@ const formats = [
   '%20.16x',
 ];
 
-describe.skipIf(skipWithoutRedisServer)(
-  `64-bit integers compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
-    const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);
+describe('64-bit integers compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
+  const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);
 
-    itAnswersAlike(pair, {
-      'string.format': evals(
-        ...formats.map(
-          (format) => `return {${numbers.map((n) => `string.format('${format}', ${n})`).join()}}`,
-        ),
-        "return string.format('%s %d%% %5s %d', 'a', 2^40, 'b', -2^40)",
-        "return string.format('%d %d', 2^40)",
-        "return string.format('%d', 'x')",
-        "return string.format('%d', '1700000000000')",
-        "return string.format('%d %y', 2^40, 1)",
-        "return string.format('%123d', 2^40)",
-        "return string.format('%+++++++d', 2^40)",
-        "return ('%d'):format(2^40)",
-        'return string.format()',
-        'return string.format({})',
+  itAnswersAlike(pair, {
+    'string.format': evals(
+      ...formats.map((format) => `return {${numbers.map((n) => `string.format('${format}', ${n})`).join()}}`),
+      "return string.format('%s %d%% %5s %d', 'a', 2^40, 'b', -2^40)",
+      "return string.format('%d %d', 2^40)",
+      "return string.format('%d', 'x')",
+      "return string.format('%d', '1700000000000')",
+      "return string.format('%d %y', 2^40, 1)",
+      "return string.format('%123d', 2^40)",
+      "return string.format('%+++++++d', 2^40)",
+      "return ('%d'):format(2^40)",
+      'return string.format()',
+      'return string.format({})',
+    ),
+    'tonumber with a base': evals(
+      ...[
+        'ffffffffff',
+        '-ff',
+        '0xffffffffffff',
+        ' 7f ',
+        '',
+        ' ',
+        '7g',
+        'ffffffffffffffffffff',
+        '1\\0',
+        '+a',
+        '- a',
+        '0x',
+      ].map(
+        (text) =>
+          `return {tostring(tonumber('${text}', 16)), tostring(tonumber('${text}', 36)), tostring(tonumber('${text}', 2))}`,
       ),
-      'tonumber with a base': evals(
-        ...[
-          'ffffffffff',
-          '-ff',
-          '0xffffffffffff',
-          ' 7f ',
-          '',
-          ' ',
-          '7g',
-          'ffffffffffffffffffff',
-          '1\\0',
-          '+a',
-          '- a',
-          '0x',
-        ].map(
-          (text) =>
-            `return {tostring(tonumber('${text}', 16)), tostring(tonumber('${text}', 36)), tostring(tonumber('${text}', 2))}`,
-        ),
-        'return tostring(tonumber(255, 16))',
-        "return tonumber('z', 37)",
-        "return tonumber('z', 1)",
-        "return tostring(tonumber('12', nil))",
-        "return tostring(tonumber('12', '8'))",
-        'return tonumber({}, 16)',
-        "return tonumber('1', {})",
-        'return tonumber()',
-      ),
-    });
-  },
-);
+      'return tostring(tonumber(255, 16))',
+      "return tonumber('z', 37)",
+      "return tonumber('z', 1)",
+      "return tostring(tonumber('12', nil))",
+      "return tostring(tonumber('12', '8'))",
+      'return tonumber({}, 16)',
+      "return tonumber('1', {})",
+      'return tonumber()',
+    ),
+  });
+});

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
+import { until } from '../../helpers/servers.ts';
 import {
   contentsOf,
   type Standalone,
@@ -18,7 +19,7 @@ const script = `
   redis.call('set', 'five', 'x')
   return redis.pcall('incr', KEYS[1])`;
 
-describe.skipIf(skipWithoutRedisServer)(`replication of scripts by their effects${redisServerNote}`, () => {
+describe('replication of scripts by their effects', needs('redis-server'), () => {
   const servers: Standalone[] = [];
   afterEach(async () => {
     for (const server of servers.splice(0)) await server.stop();

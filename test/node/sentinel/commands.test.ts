@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { commandDocs, commandInfos } from '../../helpers/command-replies.ts';
 import { type Command, RawReplies } from '../../helpers/compat.ts';
+import { needs } from '../../helpers/engines.ts';
 import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers.ts';
 
 /** Nothing listens there: the state of the master does not change during the tests. */
 const master = 'sentinel monitor mymaster 127.0.0.1 1 2';
@@ -19,7 +20,7 @@ function steady(reply: string): string {
   return reply.replace(timed, '$1a time').replace(connecting, '$$19\r\nmaster,disconnected\r\n');
 }
 
-describe.skipIf(skipWithoutRedisServer)(`a Sentinel compared with redis-server${redisServerNote}`, () => {
+describe('a Sentinel compared with redis-server', needs('redis-server'), () => {
   let sentinels: readonly TestSentinel[] = [];
   let connections: readonly RawReplies[] = [];
 

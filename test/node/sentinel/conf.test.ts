@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
+import { needs } from '../../helpers/engines.ts';
 import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
 
 const id = (digit: number): string => String(digit).repeat(40);
 
@@ -54,7 +54,7 @@ function expectAlike(sentinels: readonly TestSentinel[]): void {
   expect(directives(ours)).toEqual(directives(redis));
 }
 
-describe.skipIf(skipWithoutRedisServer)(`sentinel.conf compared with redis-server${redisServerNote}`, () => {
+describe('sentinel.conf compared with redis-server', needs('redis-server'), () => {
   let sentinels: readonly TestSentinel[] = [];
 
   beforeAll(async () => {

@@ -1,13 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { isInstalled, type TestEngine } from '../../helpers/engines.ts';
+import { needs, type TestEngine } from '../../helpers/engines.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { type SentinelGroup, startGroup } from '../../helpers/sentinels.ts';
 
 const kinds: readonly TestEngine[] = ['redis-server', 'valkey-9', 'bundled'];
-const missing = kinds.filter((engine) => !isInstalled(engine));
-const note = missing.length === 0 ? '' : ` (skipped: ${missing.join(', ')} not installed)`;
 
-describe.skipIf(missing.length > 0)(`Sentinels of Redis, Valkey and trib together${note}`, () => {
+describe('Sentinels of Redis, Valkey and trib together', needs(...kinds), () => {
   let group: SentinelGroup;
 
   beforeAll(async () => {

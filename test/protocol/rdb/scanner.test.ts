@@ -12,7 +12,7 @@ import { type RdbItem, type RdbKey, RdbScanner } from '../../../src/protocol/rdb
 import { skipObject, walkOver } from '../../../src/protocol/rdb/skip.ts';
 import { writeString } from '../../../src/protocol/rdb/strings.ts';
 import { loadAllTypes } from '../../helpers/all-types.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/engines.ts';
 import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
 
 const seed = 20_251_121;
@@ -325,7 +325,7 @@ function check(file: Buffer, pieceBytes = 5): boolean {
   return checksum.end();
 }
 
-describe.skipIf(skipWithoutRedisServer)(`RdbScanner with files of redis-server${redisServerNote}`, () => {
+describe('RdbScanner with files of redis-server', needs('redis-server'), () => {
   let server: Standalone;
   beforeAll(async () => {
     server = await startStandalone('redis-server', ['--list-compress-depth', '1']);

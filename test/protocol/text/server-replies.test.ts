@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { versionQuestion } from '../../../src/execute/migrate/payload-version.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
-import { allEngines, describeOn, titleOf } from '../../helpers/engines.ts';
+import { describeOn, serversAnd, titleOf } from '../../helpers/engines.ts';
 import { MixedCluster } from '../../helpers/mixed-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { until } from '../../helpers/servers.ts';
@@ -20,7 +20,7 @@ async function errorOf(
 }
 
 // Provoke each error on the real servers.
-describeOn(allEngines, (engine) => {
+describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine) => {
   describe('in a cluster', () => {
     let cluster: MixedCluster;
     beforeAll(async () => {

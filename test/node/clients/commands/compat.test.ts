@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'PING and ECHO': [
@@ -116,11 +116,8 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `connection commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('connection commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    itAnswersAlike(pair, scripts);
-  },
-);
+  itAnswersAlike(pair, scripts);
+});

@@ -1,14 +1,16 @@
 /** Tests Pub/Sub over the cluster bus between nodes and redis-servers, and shard channels whose slot moves. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 import { Subscriber } from '../../../helpers/subscriber.ts';
 
 /** Two masters, one of each engine, and a replica of the other engine for each. */
 const [NODE, REDIS, NODE_REPLICA, REDIS_REPLICA] = [0, 1, 2, 3];
 
-describe.skipIf(skipWithoutRedisServer)(`Pub/Sub in a mixed cluster${redisServerNote}`, () => {
+describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
   let cluster: MixedCluster | undefined;
   const member = (index: number): ClusterMember => {
     if (cluster === undefined) throw new Error('the cluster is not started yet');

@@ -1,7 +1,9 @@
 /** Compares the messages to subscribers with redis-server's, byte for byte. */
+
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type Command, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
+import { until } from '../../../helpers/servers.ts';
 import type { Standalone } from '../../../helpers/standalone.ts';
 import { Subscriber } from '../../../helpers/subscriber.ts';
 import { wordsOf } from '../../../helpers/words.ts';
@@ -44,7 +46,7 @@ const scenes: Record<string, { listens: readonly Command[]; sent: readonly Comma
   'messages from another database': { listens: ['SUBSCRIBE a'], sent: ['SELECT 3', 'PUBLISH a 1'] },
 };
 
-describe.skipIf(skipWithoutRedisServer)(`messages to subscribers${redisServerNote}`, () => {
+describe('messages to subscribers', needs('redis-server'), () => {
   const pair = usePair();
 
   async function outputOf(server: Standalone, resp: 2 | 3, scene: (typeof scenes)[string]): Promise<string> {

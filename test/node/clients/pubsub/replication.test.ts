@@ -1,12 +1,14 @@
 /** Tests that replicas of either engine deliver messages, and that the append only file contains none. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
+import { until } from '../../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
 import { Subscriber } from '../../../helpers/subscriber.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`Pub/Sub and replication${redisServerNote}`, () => {
+describe('Pub/Sub and replication', needs('redis-server'), () => {
   it.each([
     ['bundled', 'redis-server'],
     ['redis-server', 'bundled'],

@@ -9,9 +9,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
-import { Authority, opensslNote, skipWithoutOpenssl } from '../../../helpers/certificates.ts';
+import { Authority } from '../../../helpers/certificates.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { RawConnection, type RawTls } from '../../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 import { startStandalone } from '../../../helpers/standalone.ts';
 
 const REFUSED = 'Unable to update TLS configuration. Check server logs.';
@@ -19,7 +20,7 @@ const REFUSED = 'Unable to update TLS configuration. Check server logs.';
 type Identity = Pick<RawTls, 'cert' | 'key'>;
 const noName = { checkServerIdentity: (): undefined => undefined };
 
-describe.skipIf(skipWithoutOpenssl)(`TLS for clients${opensslNote}`, () => {
+describe('TLS for clients', needs('openssl'), () => {
   let authority: Authority;
   let stranger: Authority;
   let foreign: Identity;
@@ -364,60 +365,57 @@ describe.skipIf(skipWithoutOpenssl)(`TLS for clients${opensslNote}`, () => {
     await expect(client.text('PING')).rejects.toThrow('the connection was closed');
   });
 
-  it.skipIf(skipWithoutRedisServer)(
-    `CONFIG SET rejects the same TLS settings as redis-server${redisServerNote}`,
-    async () => {
-      const directives = [
-        '--tls-cert-file',
-        `${authority.dir}/node.crt`,
-        '--tls-key-file',
-        `${authority.dir}/node.key`,
-      ];
-      const servers = await Promise.all([
-        startStandalone('redis-server', directives),
-        startStandalone('bundled', [...directives, '--compatibility', 'redis-7.0']),
-      ]);
-      const [spare = 0] = await freePorts(1, systemRandom);
-      const file = (name: string): string => join(authority.dir, name);
-      const scripts = [
-        ['tls-replication', 'yes'],
-        ['tls-ca-cert-file', authority.cert],
-        ['tls-replication', 'yes', 'tls-cert-file', ''],
-        ['tls-port', String(spare), 'tls-cert-file', '/nowhere'],
-        ['tls-cluster', 'yes'],
-        ['tls-cert-file', '/nowhere'],
-        ['timeout', '7', 'tls-cert-file', file('node.key')],
-        ['tls-key-file', file('authority.key')],
-        ['tls-key-file', encryptedKey],
-        ['tls-key-file-pass', 'open sesame', 'tls-key-file', encryptedKey],
-        ['tls-ca-cert-file', file('node.key')],
-        ['tls-ca-cert-file', ''],
-        ['tls-ca-cert-dir', authority.dir, 'tls-ca-cert-file', ''],
-        ['tls-protocols', 'SSLv3'],
-        ['tls-protocols', 'tlsv1.2 TLSv1.3'],
-        ['tls-ciphers', 'NONE-OF-THEM'],
-        ['tls-ciphersuites', 'NONE-OF-THEM'],
-        ['tls-ciphersuites', 'TLS_AES_256_GCM_SHA384'],
-        ['tls-dh-params-file', file('node.key')],
-        ['tls-client-cert-file', '/nowhere'],
-        ['tls-client-key-file', file('node.key')],
-        ['tls-client-cert-file', file('node.crt'), 'tls-client-key-file', file('node.key')],
-        ['tls-auth-clients', 'maybe'],
-        ['tls-session-caching', 'no'],
-        ['tls-session-cache-timeout', '-1'],
-      ];
-      for (const script of scripts) {
-        const [theirs, ours] = await Promise.all(
-          servers.map(async ({ client }) => [
-            String(await client.call('CONFIG', 'SET', ...script)),
-            await client
-              .call('CONFIG', 'GET', 'tls-*', 'timeout')
-              .then((values) => String(values).split(',').sort()),
-          ]),
-        );
-        expect([script, ours]).toEqual([script, theirs]);
-      }
-      for (const server of servers) await server.stop();
-    },
-  );
+  it('CONFIG SET rejects the same TLS settings as redis-server', needs('redis-server'), async () => {
+    const directives = [
+      '--tls-cert-file',
+      `${authority.dir}/node.crt`,
+      '--tls-key-file',
+      `${authority.dir}/node.key`,
+    ];
+    const servers = await Promise.all([
+      startStandalone('redis-server', directives),
+      startStandalone('bundled', [...directives, '--compatibility', 'redis-7.0']),
+    ]);
+    const [spare = 0] = await freePorts(1, systemRandom);
+    const file = (name: string): string => join(authority.dir, name);
+    const scripts = [
+      ['tls-replication', 'yes'],
+      ['tls-ca-cert-file', authority.cert],
+      ['tls-replication', 'yes', 'tls-cert-file', ''],
+      ['tls-port', String(spare), 'tls-cert-file', '/nowhere'],
+      ['tls-cluster', 'yes'],
+      ['tls-cert-file', '/nowhere'],
+      ['timeout', '7', 'tls-cert-file', file('node.key')],
+      ['tls-key-file', file('authority.key')],
+      ['tls-key-file', encryptedKey],
+      ['tls-key-file-pass', 'open sesame', 'tls-key-file', encryptedKey],
+      ['tls-ca-cert-file', file('node.key')],
+      ['tls-ca-cert-file', ''],
+      ['tls-ca-cert-dir', authority.dir, 'tls-ca-cert-file', ''],
+      ['tls-protocols', 'SSLv3'],
+      ['tls-protocols', 'tlsv1.2 TLSv1.3'],
+      ['tls-ciphers', 'NONE-OF-THEM'],
+      ['tls-ciphersuites', 'NONE-OF-THEM'],
+      ['tls-ciphersuites', 'TLS_AES_256_GCM_SHA384'],
+      ['tls-dh-params-file', file('node.key')],
+      ['tls-client-cert-file', '/nowhere'],
+      ['tls-client-key-file', file('node.key')],
+      ['tls-client-cert-file', file('node.crt'), 'tls-client-key-file', file('node.key')],
+      ['tls-auth-clients', 'maybe'],
+      ['tls-session-caching', 'no'],
+      ['tls-session-cache-timeout', '-1'],
+    ];
+    for (const script of scripts) {
+      const [theirs, ours] = await Promise.all(
+        servers.map(async ({ client }) => [
+          String(await client.call('CONFIG', 'SET', ...script)),
+          await client
+            .call('CONFIG', 'GET', 'tls-*', 'timeout')
+            .then((values) => String(values).split(',').sort()),
+        ]),
+      );
+      expect([script, ours]).toEqual([script, theirs]);
+    }
+    for (const server of servers) await server.stop();
+  });
 });

@@ -1,8 +1,9 @@
 /** Runs random commands of clients with tracking, and compares the invalidations and their order with redis-server's. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/core/random.ts';
 import type { Command } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
 import { Subscriber } from '../../../helpers/subscriber.ts';
 
@@ -133,7 +134,7 @@ class Clients {
   }
 }
 
-describe.skipIf(skipWithoutRedisServer)(`random commands with client-side caching${redisServerNote}`, () => {
+describe('random commands with client-side caching', needs('redis-server'), () => {
   const servers: Standalone[] = [];
   beforeAll(async () => {
     servers.push(

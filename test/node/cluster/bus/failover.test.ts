@@ -1,8 +1,9 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { loadAllTypesIntoCluster } from '../../../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/copies.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { type ClusterEngine, type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 import { startTraffic } from '../../../helpers/traffic.ts';
 
 const NODE_TIMEOUT_MS = 1500;
@@ -65,7 +66,7 @@ async function startShards(master: ClusterEngine, replica: ClusterEngine): Promi
 const engines = ['bundled-process', 'redis-server'] as const;
 const pairs = engines.flatMap((master) => engines.map((replica) => ({ master, replica })));
 
-describe.skipIf(skipWithoutRedisServer)(`failover in a mixed cluster${redisServerNote}`, () => {
+describe('failover in a mixed cluster', needs('redis-server'), () => {
   it.each(pairs)(
     'promotes a replica ($replica) of a killed master ($master), and CLUSTER FAILOVER loses no write',
     async (kinds) => {

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { needs } from '../../../helpers/engines.ts';
 import { MixedCluster, slotsText } from '../../../helpers/mixed-cluster.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {
@@ -12,7 +13,7 @@ afterEach(async () => {
   cluster = undefined;
 });
 
-describe.skipIf(skipWithoutRedisServer)(`failures of nodes among redis-servers${redisServerNote}`, () => {
+describe('failures of nodes among redis-servers', needs('redis-server'), () => {
   it('the bundled node votes for a redis-server replica and accepts its promotion', async () => {
     const mixed = await start(
       ['bundled', 'bundled', 'redis-server', 'redis-server', 'redis-server'],

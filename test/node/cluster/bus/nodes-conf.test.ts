@@ -24,10 +24,11 @@ import { nodesText } from '../../../../src/node/cluster/bus/describe.ts';
 import { formatNodesConf, parseNodesConf } from '../../../../src/node/cluster/bus/nodes-conf.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import { NodesTextError } from '../../../../src/protocol/text/nodes.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
 import { nodeReady, runNode } from '../../../helpers/node-process.ts';
 import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40)) as [
   string,
@@ -254,7 +255,7 @@ describe('a node killed while it saves nodes.conf', () => {
   }, 60_000);
 });
 
-describe.skipIf(skipWithoutRedisServer)(`nodes.conf shared with redis-server${redisServerNote}`, () => {
+describe('nodes.conf shared with redis-server', needs('redis-server'), () => {
   it('is compatible in both directions', async () => {
     const mixed = await MixedCluster.start(
       ['bundled', 'redis-server', 'bundled'],

@@ -1,9 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { MixedCluster, slotsText } from '../../../helpers/mixed-cluster.ts';
 import { redisCli } from '../../../helpers/run.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {
@@ -17,7 +18,7 @@ afterEach(async () => {
 
 const soonTimeout = ['--cluster-node-timeout', '2000'];
 
-describe.skipIf(skipWithoutRedisServer)(`the cluster bus with redis-server${redisServerNote}`, () => {
+describe('the cluster bus with redis-server', needs('redis-server'), () => {
   it('forms a cluster that passes redis-cli --cluster check', async () => {
     const mixed = await start(['bundled', 'redis-server', 'bundled', 'redis-server'], soonTimeout);
     const [ours, theirs, oursToo, theirsToo] = mixed.members as [

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'SETBIT and GETBIT': [
@@ -157,52 +157,49 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `bitmap commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('bitmap commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    itAnswersAlike(pair, scripts);
+  itAnswersAlike(pair, scripts);
 
-    it('random sequences of commands', async () => {
-      await pair().reset();
-      const key = fc.constantFrom('k1', 'k2', 'k3');
-      const offset = fc.integer({ min: 0, max: 90 });
-      const index = fc.integer({ min: -100, max: 100 });
-      const unit = fc.constantFrom('BIT', 'BYTE');
-      const bit = fc.constantFrom(0, 1);
-      const type = fc.oneof(
-        fc.integer({ min: 1, max: 64 }).map((n) => `i${n}`),
-        fc.integer({ min: 1, max: 63 }).map((n) => `u${n}`),
-      );
-      const amount = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(String), index);
-      const place = fc.oneof(
-        offset,
-        fc.integer({ min: 0, max: 5 }).map((n) => `#${n}`),
-      );
-      const overflow = fc.constantFrom('WRAP', 'SAT', 'FAIL');
-      const bytes = fc.uint8Array({ maxLength: 12 }).map((b) => Buffer.from(b).toString('latin1'));
-      const command = fc.oneof(
-        fc.tuple(fc.constant('SET'), key, bytes),
-        fc.tuple(fc.constant('SETBIT'), key, offset, bit),
-        fc.tuple(fc.constant('GETBIT'), key, offset),
-        fc.tuple(fc.constant('BITCOUNT'), key, index, index, unit),
-        fc.tuple(fc.constant('BITPOS'), key, bit, index, index, unit),
-        fc.tuple(fc.constant('BITPOS'), key, bit, index),
-        fc.tuple(fc.constant('BITOP'), fc.constantFrom('AND', 'OR', 'XOR'), key, key, key, key),
-        fc.tuple(fc.constant('BITOP'), fc.constant('NOT'), key, key),
-        fc
-          .tuple(key, overflow, fc.constantFrom('SET', 'INCRBY'), type, place, amount)
-          .map(([k, o, ...operation]) => ['BITFIELD', k, 'OVERFLOW', o, ...operation]),
-        fc.tuple(fc.constant('BITFIELD_RO'), key, fc.constant('GET'), type, place),
-        fc.tuple(fc.constant('DEL'), key),
-      );
-      await fc.assert(
-        fc.asyncProperty(fc.array(command, { minLength: 40, maxLength: 60 }), async (commands) => {
-          await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3');
-        }),
-        { numRuns: 60 },
-      );
-    });
-  },
-);
+  it('random sequences of commands', async () => {
+    await pair().reset();
+    const key = fc.constantFrom('k1', 'k2', 'k3');
+    const offset = fc.integer({ min: 0, max: 90 });
+    const index = fc.integer({ min: -100, max: 100 });
+    const unit = fc.constantFrom('BIT', 'BYTE');
+    const bit = fc.constantFrom(0, 1);
+    const type = fc.oneof(
+      fc.integer({ min: 1, max: 64 }).map((n) => `i${n}`),
+      fc.integer({ min: 1, max: 63 }).map((n) => `u${n}`),
+    );
+    const amount = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(String), index);
+    const place = fc.oneof(
+      offset,
+      fc.integer({ min: 0, max: 5 }).map((n) => `#${n}`),
+    );
+    const overflow = fc.constantFrom('WRAP', 'SAT', 'FAIL');
+    const bytes = fc.uint8Array({ maxLength: 12 }).map((b) => Buffer.from(b).toString('latin1'));
+    const command = fc.oneof(
+      fc.tuple(fc.constant('SET'), key, bytes),
+      fc.tuple(fc.constant('SETBIT'), key, offset, bit),
+      fc.tuple(fc.constant('GETBIT'), key, offset),
+      fc.tuple(fc.constant('BITCOUNT'), key, index, index, unit),
+      fc.tuple(fc.constant('BITPOS'), key, bit, index, index, unit),
+      fc.tuple(fc.constant('BITPOS'), key, bit, index),
+      fc.tuple(fc.constant('BITOP'), fc.constantFrom('AND', 'OR', 'XOR'), key, key, key, key),
+      fc.tuple(fc.constant('BITOP'), fc.constant('NOT'), key, key),
+      fc
+        .tuple(key, overflow, fc.constantFrom('SET', 'INCRBY'), type, place, amount)
+        .map(([k, o, ...operation]) => ['BITFIELD', k, 'OVERFLOW', o, ...operation]),
+      fc.tuple(fc.constant('BITFIELD_RO'), key, fc.constant('GET'), type, place),
+      fc.tuple(fc.constant('DEL'), key),
+    );
+    await fc.assert(
+      fc.asyncProperty(fc.array(command, { minLength: 40, maxLength: 60 }), async (commands) => {
+        await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3');
+      }),
+      { numRuns: 60 },
+    );
+  });
+});

@@ -1,9 +1,11 @@
 /** Compares clients blocked on keys in a cluster with redis-server while slots and roles change. */
+
 import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
 import { RawReplies } from '../../../helpers/compat.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { type ClusterEngine, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 
 /** A cluster of two nodes, of which the first has all slots. Records the replies of clients that it blocks. */
 class Scene {
@@ -79,7 +81,7 @@ const plays: Record<string, (scene: Scene) => Promise<unknown>> = {
   },
 };
 
-describe.skipIf(skipWithoutRedisServer)(`clients blocked in a cluster${redisServerNote}`, () => {
+describe('clients blocked in a cluster', needs('redis-server'), () => {
   async function play(engine: ClusterEngine, name: string): Promise<unknown> {
     const scene = await Scene.start(engine);
     try {

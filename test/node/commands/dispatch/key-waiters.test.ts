@@ -1,7 +1,9 @@
 /** Compares clients blocked on keys with redis-server: their replies, and the writes that a replica receives. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Command, RawReplies } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
+import { until } from '../../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
 import { WriteStream } from '../../../helpers/write-stream.ts';
 
@@ -360,7 +362,7 @@ const plays: Record<string, Play> = {
   },
 };
 
-describe.skipIf(skipWithoutRedisServer)(`blocked clients${redisServerNote}`, () => {
+describe('blocked clients', needs('redis-server'), () => {
   const servers: Standalone[] = [];
   const streams: WriteStream[] = [];
 

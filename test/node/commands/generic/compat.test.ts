@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const LFU = 'CONFIG SET maxmemory-policy allkeys-lfu';
 const NO_LFU = 'CONFIG SET maxmemory-policy noeviction';
@@ -206,109 +206,99 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `generic commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('generic commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    itAnswersAlike(pair, scripts);
+  itAnswersAlike(pair, scripts);
 
-    it('OBJECT HELP has the same shape', async () => {
-      await pair().reset();
-      const { node, redis } = await pair().run(['OBJECT HELP']);
-      const lines = (reply: string[]): string[] => (reply[0] ?? '').split('\r\n');
-      expect(lines(node)[1]).toBe(lines(redis)[1]);
-      expect(lines(node).slice(-3)).toEqual(lines(redis).slice(-3));
-    });
+  it('OBJECT HELP has the same shape', async () => {
+    await pair().reset();
+    const { node, redis } = await pair().run(['OBJECT HELP']);
+    const lines = (reply: string[]): string[] => (reply[0] ?? '').split('\r\n');
+    expect(lines(node)[1]).toBe(lines(redis)[1]);
+    expect(lines(node).slice(-3)).toEqual(lines(redis).slice(-3));
+  });
 
-    it('KEYS and SCAN find the same keys for random patterns', async () => {
-      await pair().reset();
-      const piece = fc.constantFrom(
-        'a',
-        'b',
-        'c',
-        '*',
-        '?',
-        '[ab]',
-        '[^a]',
-        '[',
-        ']',
-        '\\',
-        '-',
-        '^',
-        '\xff',
-        '[a-\xff]',
-      );
-      const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\\', '*', '\xff', '^'), maxLength: 5 });
-      await fc.assert(
-        fc.asyncProperty(
-          fc.uniqueArray(word, { minLength: 20, maxLength: 40 }),
-          fc.array(fc.array(piece, { maxLength: 6 }), { minLength: 20, maxLength: 20 }),
-          async (keys, patterns) => {
-            const filling: Command[] = ['FLUSHALL', ...keys.map((key) => ['SET', key, '1'])];
-            await pair().same(...filling);
-            const sorted = async (command: Command): Promise<string[][]> => {
-              const { redis, node } = await pair().run([command]);
-              return [redis, node].map(([reply = '']) =>
-                reply
-                  .slice(0, -2)
-                  .split(/\r\n\$\d+\r\n/)
-                  .sort(),
-              );
-            };
-            for (const pattern of patterns) {
-              const [redisKeys, nodeKeys] = await sorted(['KEYS', pattern.join('')]);
-              expect(nodeKeys).toEqual(redisKeys);
-              const [redisScan, nodeScan] = await sorted([
-                'SCAN',
-                0,
-                'COUNT',
-                1000,
-                'MATCH',
-                pattern.join(''),
-              ]);
-              expect(nodeScan).toEqual(redisScan);
-            }
-          },
-        ),
-        { numRuns: 20 },
-      );
-    });
+  it('KEYS and SCAN find the same keys for random patterns', async () => {
+    await pair().reset();
+    const piece = fc.constantFrom(
+      'a',
+      'b',
+      'c',
+      '*',
+      '?',
+      '[ab]',
+      '[^a]',
+      '[',
+      ']',
+      '\\',
+      '-',
+      '^',
+      '\xff',
+      '[a-\xff]',
+    );
+    const word = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\\', '*', '\xff', '^'), maxLength: 5 });
+    await fc.assert(
+      fc.asyncProperty(
+        fc.uniqueArray(word, { minLength: 20, maxLength: 40 }),
+        fc.array(fc.array(piece, { maxLength: 6 }), { minLength: 20, maxLength: 20 }),
+        async (keys, patterns) => {
+          const filling: Command[] = ['FLUSHALL', ...keys.map((key) => ['SET', key, '1'])];
+          await pair().same(...filling);
+          const sorted = async (command: Command): Promise<string[][]> => {
+            const { redis, node } = await pair().run([command]);
+            return [redis, node].map(([reply = '']) =>
+              reply
+                .slice(0, -2)
+                .split(/\r\n\$\d+\r\n/)
+                .sort(),
+            );
+          };
+          for (const pattern of patterns) {
+            const [redisKeys, nodeKeys] = await sorted(['KEYS', pattern.join('')]);
+            expect(nodeKeys).toEqual(redisKeys);
+            const [redisScan, nodeScan] = await sorted(['SCAN', 0, 'COUNT', 1000, 'MATCH', pattern.join('')]);
+            expect(nodeScan).toEqual(redisScan);
+          }
+        },
+      ),
+      { numRuns: 20 },
+    );
+  });
 
-    it('random sequences of commands', async () => {
-      await pair().reset();
-      const key = fc.constantFrom('k1', 'k2', 'k3', 'k4');
-      const time = fc.oneof(
-        fc.integer({ min: 99999999990000, max: 99999999999999 }),
-        fc.constantFrom(-1, 1, '9007199254740991', 'x'),
-      );
-      const condition = fc.constantFrom('NX', 'XX', 'GT', 'LT');
-      const command = fc.oneof(
-        fc.tuple(fc.constant('SET'), key, fc.constantFrom('1', 'text')),
-        fc.tuple(fc.constant('SET'), key, fc.constant('v'), fc.constant('PXAT'), time),
-        fc.tuple(fc.constant('PEXPIREAT'), key, time),
-        fc.tuple(fc.constant('PEXPIREAT'), key, time, condition),
-        fc.tuple(fc.constantFrom('PEXPIRETIME', 'EXPIRETIME', 'PERSIST', 'TYPE', 'GET'), key),
-        fc.tuple(fc.constantFrom('DEL', 'UNLINK', 'EXISTS', 'TOUCH'), key, key),
-        fc.tuple(fc.constantFrom('RENAME', 'RENAMENX', 'COPY'), key, key),
-        fc.tuple(
-          fc.constant('COPY'),
-          key,
-          key,
-          fc.constant('DB'),
-          fc.constantFrom(0, 1),
-          fc.constant('REPLACE'),
-        ),
-        fc.tuple(fc.constant('MOVE'), key, fc.constantFrom(0, 1)),
-        fc.tuple(fc.constant('SELECT'), fc.constantFrom(0, 1)),
-        fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
-      );
-      await fc.assert(
-        fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
-          await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
-        }),
-        { numRuns: 60 },
-      );
-    });
-  },
-);
+  it('random sequences of commands', async () => {
+    await pair().reset();
+    const key = fc.constantFrom('k1', 'k2', 'k3', 'k4');
+    const time = fc.oneof(
+      fc.integer({ min: 99999999990000, max: 99999999999999 }),
+      fc.constantFrom(-1, 1, '9007199254740991', 'x'),
+    );
+    const condition = fc.constantFrom('NX', 'XX', 'GT', 'LT');
+    const command = fc.oneof(
+      fc.tuple(fc.constant('SET'), key, fc.constantFrom('1', 'text')),
+      fc.tuple(fc.constant('SET'), key, fc.constant('v'), fc.constant('PXAT'), time),
+      fc.tuple(fc.constant('PEXPIREAT'), key, time),
+      fc.tuple(fc.constant('PEXPIREAT'), key, time, condition),
+      fc.tuple(fc.constantFrom('PEXPIRETIME', 'EXPIRETIME', 'PERSIST', 'TYPE', 'GET'), key),
+      fc.tuple(fc.constantFrom('DEL', 'UNLINK', 'EXISTS', 'TOUCH'), key, key),
+      fc.tuple(fc.constantFrom('RENAME', 'RENAMENX', 'COPY'), key, key),
+      fc.tuple(
+        fc.constant('COPY'),
+        key,
+        key,
+        fc.constant('DB'),
+        fc.constantFrom(0, 1),
+        fc.constant('REPLACE'),
+      ),
+      fc.tuple(fc.constant('MOVE'), key, fc.constantFrom(0, 1)),
+      fc.tuple(fc.constant('SELECT'), fc.constantFrom(0, 1)),
+      fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
+    );
+    await fc.assert(
+      fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
+        await pair().same('FLUSHALL', 'SELECT 0', ...commands, 'MGET k1 k2 k3 k4', 'DBSIZE');
+      }),
+      { numRuns: 60 },
+    );
+  });
+});

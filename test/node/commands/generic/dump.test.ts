@@ -1,10 +1,11 @@
 /** Compares DUMP and RESTORE byte by byte with redis-server. */
+
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ByteWriter } from '../../../../src/core/bytes.ts';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
 import { type Command, type Pair, startPair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { dumps } from '../../../protocol/rdb/recorded.ts';
 
 const payloadOf = (name: string): string =>
@@ -148,7 +149,7 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(`DUMP, RESTORE and replication commands${redisServerNote}`, () => {
+describe('DUMP, RESTORE and replication commands', needs('redis-server'), () => {
   let pair: Pair;
   beforeAll(async () => {
     pair = await startPair();

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const sicily: readonly Command[] = [
   'GEOADD g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania',
@@ -190,85 +190,82 @@ function places(seeds: readonly (readonly [number, number])[]): Command {
   return words;
 }
 
-describe.skipIf(skipWithoutRedisServer)(
-  `geospatial commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
-    itAnswersAlike(pair, scripts);
+describe('geospatial commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
+  itAnswersAlike(pair, scripts);
 
-    it('random searches have the same results', async () => {
-      let found = 0;
-      await fc.assert(
-        fc.asyncProperty(
-          fc.uniqueArray(fc.tuple(longitude, latitude), {
-            minLength: 1,
-            maxLength: 60,
-            selector: ([x, y]) => `${x.toFixed(3)} ${y.toFixed(3)}`,
-          }),
-          longitude,
-          latitude,
-          fc.array(size, { minLength: 1, maxLength: 8 }),
-          async (points, x, y, sizes) => {
-            await pair().reset();
-            await pair().same(
-              places(points),
-              'ZRANGE g 0 -1 WITHSCORES',
-              'GEOPOS g m0 m1 m2',
-              'GEOHASH g m0 m1 m2',
-            );
-            const searches = sizes.flatMap((each): Command[] => [
-              ['GEOSEARCH', 'g', 'FROMLONLAT', x, y, ...each, 'WITHCOORD', 'WITHDIST'],
-              ['GEOSEARCH', 'g', 'FROMMEMBER', 'm0', ...each, 'WITHHASH', 'COUNT', 5, 'ANY'],
-              ['GEOSEARCHSTORE', 't', 'g', 'FROMMEMBER', 'm0', ...each],
-              'ZRANGE t 0 -1 WITHSCORES',
-            ]);
-            await pair().same(...searches);
-            const { node } = await pair().run(searches);
-            found += node.filter((reply) => reply !== '*0\r\n').length;
-          },
-        ),
-        { numRuns: 150 },
-      );
-      expect(found).toBeGreaterThan(1000);
-    });
+  it('random searches have the same results', async () => {
+    let found = 0;
+    await fc.assert(
+      fc.asyncProperty(
+        fc.uniqueArray(fc.tuple(longitude, latitude), {
+          minLength: 1,
+          maxLength: 60,
+          selector: ([x, y]) => `${x.toFixed(3)} ${y.toFixed(3)}`,
+        }),
+        longitude,
+        latitude,
+        fc.array(size, { minLength: 1, maxLength: 8 }),
+        async (points, x, y, sizes) => {
+          await pair().reset();
+          await pair().same(
+            places(points),
+            'ZRANGE g 0 -1 WITHSCORES',
+            'GEOPOS g m0 m1 m2',
+            'GEOHASH g m0 m1 m2',
+          );
+          const searches = sizes.flatMap((each): Command[] => [
+            ['GEOSEARCH', 'g', 'FROMLONLAT', x, y, ...each, 'WITHCOORD', 'WITHDIST'],
+            ['GEOSEARCH', 'g', 'FROMMEMBER', 'm0', ...each, 'WITHHASH', 'COUNT', 5, 'ANY'],
+            ['GEOSEARCHSTORE', 't', 'g', 'FROMMEMBER', 'm0', ...each],
+            'ZRANGE t 0 -1 WITHSCORES',
+          ]);
+          await pair().same(...searches);
+          const { node } = await pair().run(searches);
+          found += node.filter((reply) => reply !== '*0\r\n').length;
+        },
+      ),
+      { numRuns: 150 },
+    );
+    expect(found).toBeGreaterThan(1000);
+  });
 
-    it('stored distances differ only by the rounding of sine and cosine', async () => {
-      await pair().reset();
-      const points = Array.from(
-        { length: 500 },
-        (_, i) => [((i * 7919) % 35_971) / 100 - 179, ((i * 104_729) % 16_901) / 100 - 84] as const,
-      );
-      const { redis, node } = await pair().run([
-        places(points),
-        'GEOSEARCHSTORE t g FROMMEMBER m0 BYRADIUS 50000 km STOREDIST',
-        'ZRANGE t 0 -1 WITHSCORES',
-      ]);
-      const words = (reply: string | undefined): string[] =>
-        (reply ?? '')
-          .split('\r\n')
-          .filter((_, i) => i % 2 === 0)
-          .slice(1);
-      const theirs = words(redis[2]);
-      const ours = words(node[2]);
-      expect(ours.length).toBe(1000);
-      for (const [i, word] of ours.entries()) {
-        if (i % 2 === 0) expect(word).toBe(theirs[i]);
-        else expect(Math.abs(Number(word) - Number(theirs[i]))).toBeLessThan(1e-8);
-      }
-    });
+  it('stored distances differ only by the rounding of sine and cosine', async () => {
+    await pair().reset();
+    const points = Array.from(
+      { length: 500 },
+      (_, i) => [((i * 7919) % 35_971) / 100 - 179, ((i * 104_729) % 16_901) / 100 - 84] as const,
+    );
+    const { redis, node } = await pair().run([
+      places(points),
+      'GEOSEARCHSTORE t g FROMMEMBER m0 BYRADIUS 50000 km STOREDIST',
+      'ZRANGE t 0 -1 WITHSCORES',
+    ]);
+    const words = (reply: string | undefined): string[] =>
+      (reply ?? '')
+        .split('\r\n')
+        .filter((_, i) => i % 2 === 0)
+        .slice(1);
+    const theirs = words(redis[2]);
+    const ours = words(node[2]);
+    expect(ours.length).toBe(1000);
+    for (const [i, word] of ours.entries()) {
+      if (i % 2 === 0) expect(word).toBe(theirs[i]);
+      else expect(Math.abs(Number(word) - Number(theirs[i]))).toBeLessThan(1e-8);
+    }
+  });
 
-    it('searches find the nearest of many members', async () => {
-      await pair().reset();
-      const points = Array.from(
-        { length: 3000 },
-        (_, i) => [((i * 7919) % 3571) / 100, ((i * 104_729) % 4517) / 100] as const,
-      );
-      await pair().same(
-        places(points),
-        'GEOSEARCH g FROMLONLAT 15 20 BYRADIUS 500 km ASC WITHDIST',
-        'GEOSEARCH g FROMLONLAT 15 20 BYRADIUS 50000 km COUNT 1 WITHDIST',
-        'GEOSEARCH g FROMLONLAT 15 20 BYBOX 700 300 mi',
-      );
-    });
-  },
-);
+  it('searches find the nearest of many members', async () => {
+    await pair().reset();
+    const points = Array.from(
+      { length: 3000 },
+      (_, i) => [((i * 7919) % 3571) / 100, ((i * 104_729) % 4517) / 100] as const,
+    );
+    await pair().same(
+      places(points),
+      'GEOSEARCH g FROMLONLAT 15 20 BYRADIUS 500 km ASC WITHDIST',
+      'GEOSEARCH g FROMLONLAT 15 20 BYRADIUS 50000 km COUNT 1 WITHDIST',
+      'GEOSEARCH g FROMLONLAT 15 20 BYBOX 700 300 mi',
+    );
+  });
+});

@@ -1,7 +1,8 @@
 /** Compares the hash commands byte by byte with redis-server. */
+
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const LONG = 'x'.repeat(65);
 const MAX = '9223372036854775807';
@@ -233,6 +234,6 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(`hash commands compared with redis-server${redisServerNote}`, () => {
+describe('hash commands compared with redis-server', needs('redis-server'), () => {
   itAnswersAlike(usePair(), scripts);
 });

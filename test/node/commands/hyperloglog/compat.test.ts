@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, type Pair, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const header = (encoding: number, rest: string): string =>
   `HYLL${String.fromCharCode(encoding)}\0\0\0${'\0'.repeat(7)}\x80${rest}`;
@@ -147,65 +147,62 @@ async function sameValues(pair: Pair, commands: readonly Command[]): Promise<voi
   await pair.same(...commands, 'GET a', 'GET b', 'GET c');
 }
 
-describe.skipIf(skipWithoutRedisServer)(
-  `HyperLogLog commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
-    itAnswersAlike(pair, scripts);
+describe('HyperLogLog commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
+  itAnswersAlike(pair, scripts);
 
-    describe('string values are identical', () => {
-      beforeEach(() => pair().reset());
+  describe('string values are identical', () => {
+    beforeEach(() => pair().reset());
 
-      it('while a HyperLogLog grows from sparse to dense', async () => {
-        const commands: Command[] = [];
-        for (let i = 0; i < 3000; i += 7) {
-          const elements = Array.from({ length: 7 }, (_, n) => `element ${i + n}`);
-          commands.push(['PFADD', 'a', ...elements], 'GET a', 'PFCOUNT a');
-        }
-        await pair().same(...commands, 'PFDEBUG ENCODING a', 'GET a', 'DUMP a');
-        const encoding = await pair().run(['PFDEBUG ENCODING a']);
-        expect(encoding.node).toEqual(['+dense\r\n']);
-      });
-
-      it('after adding many elements', async () => {
-        const commands: Command[] = [];
-        for (let i = 0; i < 200_000; i += 1000)
-          commands.push(['PFADD', 'a', ...Array.from({ length: 1000 }, (_, n) => i + n)], 'PFCOUNT a');
-        await pair().same(...commands, 'GET a');
-      });
-
-      it('after random commands', async () => {
-        await fc.assert(
-          fc.asyncProperty(fc.array(command, { maxLength: 40 }), (commands) => sameValues(pair(), commands)),
-          { numRuns: 60 },
-        );
-      });
-
-      it('for a long string with a valid header, which is rejected', async () => {
-        const { node } = await pair().run([
-          ['SET', 'a', header(1, '\0'.repeat(100_000))],
-          'PFCOUNT a',
-          'PFMERGE b a',
-          'PFDEBUG DECODE a',
-          'PFDEBUG TODENSE a',
-        ]);
-        const corrupt = '-INVALIDOBJ Corrupted HLL object detected\r\n';
-        expect(node).toEqual(['+OK\r\n', corrupt, corrupt, corrupt, corrupt]);
-      });
-
-      it('after random commands on corrupt opcodes', async () => {
-        await fc.assert(
-          fc.asyncProperty(opcodes, fc.array(command, { maxLength: 10 }), (damaged, commands) =>
-            sameValues(pair(), [
-              ['SET', 'a', header(1, damaged)],
-              'PFDEBUG DECODE a',
-              ...commands,
-              'PFDEBUG TODENSE a',
-            ]),
-          ),
-          { numRuns: 150 },
-        );
-      });
+    it('while a HyperLogLog grows from sparse to dense', async () => {
+      const commands: Command[] = [];
+      for (let i = 0; i < 3000; i += 7) {
+        const elements = Array.from({ length: 7 }, (_, n) => `element ${i + n}`);
+        commands.push(['PFADD', 'a', ...elements], 'GET a', 'PFCOUNT a');
+      }
+      await pair().same(...commands, 'PFDEBUG ENCODING a', 'GET a', 'DUMP a');
+      const encoding = await pair().run(['PFDEBUG ENCODING a']);
+      expect(encoding.node).toEqual(['+dense\r\n']);
     });
-  },
-);
+
+    it('after adding many elements', async () => {
+      const commands: Command[] = [];
+      for (let i = 0; i < 200_000; i += 1000)
+        commands.push(['PFADD', 'a', ...Array.from({ length: 1000 }, (_, n) => i + n)], 'PFCOUNT a');
+      await pair().same(...commands, 'GET a');
+    });
+
+    it('after random commands', async () => {
+      await fc.assert(
+        fc.asyncProperty(fc.array(command, { maxLength: 40 }), (commands) => sameValues(pair(), commands)),
+        { numRuns: 60 },
+      );
+    });
+
+    it('for a long string with a valid header, which is rejected', async () => {
+      const { node } = await pair().run([
+        ['SET', 'a', header(1, '\0'.repeat(100_000))],
+        'PFCOUNT a',
+        'PFMERGE b a',
+        'PFDEBUG DECODE a',
+        'PFDEBUG TODENSE a',
+      ]);
+      const corrupt = '-INVALIDOBJ Corrupted HLL object detected\r\n';
+      expect(node).toEqual(['+OK\r\n', corrupt, corrupt, corrupt, corrupt]);
+    });
+
+    it('after random commands on corrupt opcodes', async () => {
+      await fc.assert(
+        fc.asyncProperty(opcodes, fc.array(command, { maxLength: 10 }), (damaged, commands) =>
+          sameValues(pair(), [
+            ['SET', 'a', header(1, damaged)],
+            'PFDEBUG DECODE a',
+            ...commands,
+            'PFDEBUG TODENSE a',
+          ]),
+        ),
+        { numRuns: 150 },
+      );
+    });
+  });
+});

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'LPUSH, RPUSH, LPUSHX, RPUSHX, LLEN': [
@@ -283,6 +283,6 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(`list commands compared with redis-server${redisServerNote}`, () => {
+describe('list commands compared with redis-server', needs('redis-server'), () => {
   itAnswersAlike(usePair(), scripts);
 });

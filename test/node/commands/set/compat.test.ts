@@ -2,9 +2,10 @@
  * Compares the set commands byte by byte with redis-server. Sets have only integers or a single member if the order
  * of other members would be unspecified.
  */
+
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const MAX = '9223372036854775807';
 const MIN = '-9223372036854775808';
@@ -257,6 +258,6 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(`set commands compared with redis-server${redisServerNote}`, () => {
+describe('set commands compared with redis-server', needs('redis-server'), () => {
   itAnswersAlike(usePair(), scripts);
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const fill: readonly Command[] = [
   'RPUSH l 3 1 2 10 -5 2.5',
@@ -141,7 +141,7 @@ const scripts: Record<string, readonly Command[]> = {
 for (const text of ['1e400', '-1e400', '1e-400'])
   scripts[`the number ${text}`] = [`RPUSH l 7 ${text}`, 'SORT l'];
 
-describe.skipIf(skipWithoutRedisServer)(`SORT compared with redis-server${redisServerNote}`, () => {
+describe('SORT compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
   itAnswersAlike(pair, scripts);
 
@@ -197,30 +197,25 @@ describe.skipIf(skipWithoutRedisServer)(`SORT compared with redis-server${redisS
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(
-  `SORT in cluster mode compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair({ directives: ['--cluster-enabled', 'yes', '--cluster-config-file', 'nodes.conf'] });
+describe('SORT in cluster mode compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair({ directives: ['--cluster-enabled', 'yes', '--cluster-config-file', 'nodes.conf'] });
 
-    it('rejects patterns, and keys in different slots', async () => {
-      await pair().run(['CLUSTER ADDSLOTSRANGE 0 16383']);
-      await expect
-        .poll(async () => (await pair().run(['GET a'])).redis[0], { timeout: 10_000 })
-        .toBe('$-1\r\n');
-      await expect
-        .poll(async () => (await pair().run(['GET a'])).node[0], { timeout: 10_000 })
-        .toBe('$-1\r\n');
-      await pair().same(
-        'RPUSH {a}l 3 1 2',
-        'SORT {a}l BY {a}w*',
-        'SORT {a}l GET #',
-        'SORT {a}l GET # BY {a}w*',
-        'SORT {a}l BY nosort',
-        'SORT {a}l STORE {a}t',
-        'SORT {a}l STORE b',
-        'SORT_RO {a}l BY w*',
-        'LRANGE {a}t 0 -1',
-      );
-    });
-  },
-);
+  it('rejects patterns, and keys in different slots', async () => {
+    await pair().run(['CLUSTER ADDSLOTSRANGE 0 16383']);
+    await expect
+      .poll(async () => (await pair().run(['GET a'])).redis[0], { timeout: 10_000 })
+      .toBe('$-1\r\n');
+    await expect.poll(async () => (await pair().run(['GET a'])).node[0], { timeout: 10_000 }).toBe('$-1\r\n');
+    await pair().same(
+      'RPUSH {a}l 3 1 2',
+      'SORT {a}l BY {a}w*',
+      'SORT {a}l GET #',
+      'SORT {a}l GET # BY {a}w*',
+      'SORT {a}l BY nosort',
+      'SORT {a}l STORE {a}t',
+      'SORT {a}l STORE b',
+      'SORT_RO {a}l BY w*',
+      'LRANGE {a}t 0 -1',
+    );
+  });
+});

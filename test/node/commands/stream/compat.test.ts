@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const MAX = '18446744073709551615';
 const five: readonly Command[] = [1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 n ${n}`);
@@ -355,9 +355,6 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `stream commands compared with redis-server${redisServerNote}`,
-  () => {
-    itAnswersAlike(usePair(), scripts);
-  },
-);
+describe('stream commands compared with redis-server', needs('redis-server'), () => {
+  itAnswersAlike(usePair(), scripts);
+});

@@ -1,7 +1,8 @@
 /** Compares consumer groups with redis-server. Ignores times and idle times. */
+
 import { describe, expect, it } from 'vitest';
 import { type Command, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const five: readonly Command[] = [1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 n ${n}`);
 const group: readonly Command[] = [...five, 'XGROUP CREATE s g 0'];
@@ -267,37 +268,34 @@ function withoutTimes(command: Command, reply: string): string {
     : masked;
 }
 
-describe.skipIf(skipWithoutRedisServer)(
-  `consumer groups compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('consumer groups compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    describe.each([2, 3] as const)('with RESP%i', (resp) => {
-      it.each(Object.entries(scripts))('%s', async (_name, script) => {
-        await pair().reset(resp);
-        const { redis, node } = await pair().run(script);
-        const shown = (replies: readonly string[]): string[] =>
-          script.map((command, at) => `${command} -> ${withoutTimes(command, replies[at] ?? 'nothing')}`);
-        expect(shown(node)).toEqual(shown(redis));
-      });
+  describe.each([2, 3] as const)('with RESP%i', (resp) => {
+    it.each(Object.entries(scripts))('%s', async (_name, script) => {
+      await pair().reset(resp);
+      const { redis, node } = await pair().run(script);
+      const shown = (replies: readonly string[]): string[] =>
+        script.map((command, at) => `${command} -> ${withoutTimes(command, replies[at] ?? 'nothing')}`);
+      expect(shown(node)).toEqual(shown(redis));
     });
+  });
 
-    it('DUMP and RESTORE exchange a stream with redis-server in both directions, with all its state', async () => {
-      await pair().reset();
-      await pair().run(scripts['COPY and DEBUG RELOAD keep the state of a group'] ?? []);
-      const dumpOf = (reply = ''): string => reply.slice(reply.indexOf('\r\n') + 2, -2);
-      const { redis, node } = await pair().run(['DUMP s']);
-      await pair().same(
-        ['RESTORE', 'from node', 0, dumpOf(node[0])],
-        ['RESTORE', 'from redis', 0, dumpOf(redis[0])],
-      );
-      await pair().same(
-        ...['from node', 'from redis'].flatMap((key): Command[] => [
-          ['XINFO', 'STREAM', key, 'FULL'],
-          ['DUMP', key],
-          ['DEBUG', 'DIGEST-VALUE', key],
-        ]),
-      );
-    });
-  },
-);
+  it('DUMP and RESTORE exchange a stream with redis-server in both directions, with all its state', async () => {
+    await pair().reset();
+    await pair().run(scripts['COPY and DEBUG RELOAD keep the state of a group'] ?? []);
+    const dumpOf = (reply = ''): string => reply.slice(reply.indexOf('\r\n') + 2, -2);
+    const { redis, node } = await pair().run(['DUMP s']);
+    await pair().same(
+      ['RESTORE', 'from node', 0, dumpOf(node[0])],
+      ['RESTORE', 'from redis', 0, dumpOf(redis[0])],
+    );
+    await pair().same(
+      ...['from node', 'from redis'].flatMap((key): Command[] => [
+        ['XINFO', 'STREAM', key, 'FULL'],
+        ['DUMP', key],
+        ['DEBUG', 'DIGEST-VALUE', key],
+      ]),
+    );
+  });
+});

@@ -2,13 +2,15 @@
  * Tests that streams and their groups survive replication with redis-server, RDB and append only files, and which
  * commands affect WATCH and the write count.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/core/random.ts';
 import { type Command, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
+import { until } from '../../../helpers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../../helpers/standalone.ts';
 
 const seed = 20261217;
@@ -92,8 +94,8 @@ async function write(server: Standalone, commands: readonly string[][]): Promise
 describe.each([
   ['redis-server', 'bundled'],
   ['bundled', 'redis-server'],
-] as const)(`%s as master, %s as replica${redisServerNote}`, (masterEngine, replicaEngine) => {
-  it.skipIf(skipWithoutRedisServer)(`streams and groups are identical (seed ${seed})`, async () => {
+] as const)('%s as master, %s as replica', (masterEngine, replicaEngine) => {
+  it(`streams and groups are identical (seed ${seed})`, needs('redis-server'), async () => {
     const random = seededRandom(seed);
     const [master, replica] = [await start(masterEngine), await start(replicaEngine)];
     expect(await write(master, commandsOf(random, 600, 1))).toBeGreaterThan(300);
@@ -167,29 +169,26 @@ const watched: readonly Command[] = [
   'XGROUP DESTROY s g',
 ];
 
-describe.skipIf(skipWithoutRedisServer)(
-  `commands that count as changes of a stream${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('commands that count as changes of a stream', needs('redis-server'), () => {
+  const pair = usePair();
 
-    it.each([2, 3] as const)('are the same for WATCH and the write count, with RESP%i', async (resp) => {
-      await pair().reset(resp);
-      await pair().run([...[1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 a 1`), 'XGROUP CREATE s g 0']);
-      await pair().run(['XREADGROUP GROUP g anna COUNT 1 STREAMS s >']);
-      const changes = (): Promise<number[]> =>
-        Promise.all(
-          [pair().redis, pair().node].map(async (server) =>
-            Number(await server.info('rdb_changes_since_last_save')),
-          ),
-        );
-      for (const command of watched) {
-        const [redisBefore = 0, nodeBefore = 0] = await changes();
-        await pair().same('WATCH s none', 'PING');
-        await pair().run([command]);
-        await pair().same('MULTI', 'PING', 'EXEC');
-        const [redisAfter = 0, nodeAfter = 0] = await changes();
-        expect([command, nodeAfter - nodeBefore]).toEqual([command, redisAfter - redisBefore]);
-      }
-    });
-  },
-);
+  it.each([2, 3] as const)('are the same for WATCH and the write count, with RESP%i', async (resp) => {
+    await pair().reset(resp);
+    await pair().run([...[1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 a 1`), 'XGROUP CREATE s g 0']);
+    await pair().run(['XREADGROUP GROUP g anna COUNT 1 STREAMS s >']);
+    const changes = (): Promise<number[]> =>
+      Promise.all(
+        [pair().redis, pair().node].map(async (server) =>
+          Number(await server.info('rdb_changes_since_last_save')),
+        ),
+      );
+    for (const command of watched) {
+      const [redisBefore = 0, nodeBefore = 0] = await changes();
+      await pair().same('WATCH s none', 'PING');
+      await pair().run([command]);
+      await pair().same('MULTI', 'PING', 'EXEC');
+      const [redisAfter = 0, nodeAfter = 0] = await changes();
+      expect([command, nodeAfter - nodeBefore]).toEqual([command, redisAfter - redisBefore]);
+    }
+  });
+});

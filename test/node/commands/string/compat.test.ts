@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeEach, describe, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'SET and GET': [
@@ -294,77 +294,74 @@ const encodings: readonly string[] = [
   '',
 ];
 
-describe.skipIf(skipWithoutRedisServer)(
-  `string commands compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('string commands compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    itAnswersAlike(pair, scripts);
+  itAnswersAlike(pair, scripts);
 
-    describe('with many values', () => {
-      beforeEach(() => pair().reset());
+  describe('with many values', () => {
+    beforeEach(() => pair().reset());
 
-      it('encodings are the same', async () => {
-        for (const value of encodings)
-          await pair().same(['SET', 'a', value], 'OBJECT ENCODING a', 'OBJECT REFCOUNT a', 'STRLEN a');
-      });
-
-      it('INCRBYFLOAT gives the same digits', async () => {
-        const digits = fc.stringMatching(/^[0-9]{1,25}$/);
-        const float = fc.oneof(
-          fc.tuple(fc.constantFrom('', '-', '+'), digits, digits).map(([sign, a, b]) => `${sign}${a}.${b}`),
-          fc
-            .tuple(fc.constantFrom('', '-'), digits, fc.integer({ min: -400, max: 400 }))
-            .map(([sign, a, e]) => `${sign}${a}e${e}`),
-          fc.double({ noNaN: true }).map(String),
-          fc.integer().map(String),
-          fc.integer({ min: -10_000, max: 10_000 }).map((n) => String(n / 100)),
-        );
-        await fc.assert(
-          fc.asyncProperty(
-            fc.array(fc.tuple(float, float), { minLength: 20, maxLength: 20 }),
-            async (pairs) => {
-              const commands = pairs.flatMap(([a, b]) => [
-                ['SET', 'f', a],
-                ['INCRBYFLOAT', 'f', b],
-                ['INCRBYFLOAT', 'f', a],
-              ]);
-              await pair().same(...commands);
-            },
-          ),
-          { numRuns: 40 },
-        );
-      });
-
-      it('random sequences of commands give the same replies', async () => {
-        const key = fc.constantFrom('k1', 'k2', 'k3');
-        const text = fc.oneof(
-          fc.constantFrom('', '0', '1', '-5', '99', 'abc', '9223372036854775807', 'long'.repeat(20)),
-          fc.string({ unit: fc.constantFrom('a', 'b', '\x00', '\xff'), maxLength: 12 }),
-        );
-        const number = fc.oneof(
-          fc.integer({ min: -8, max: 30 }),
-          fc.constantFrom('x', '9223372036854775807', 1500),
-        );
-        const command = fc.oneof(
-          fc.tuple(fc.constantFrom('SET', 'APPEND', 'GETSET', 'SETNX', 'INCRBY', 'INCRBYFLOAT'), key, text),
-          fc.tuple(fc.constantFrom('GET', 'STRLEN', 'INCR', 'DECR', 'GETDEL', 'DEL', 'GETEX'), key),
-          fc.tuple(fc.constant('SETRANGE'), key, number, text),
-          fc.tuple(fc.constant('GETRANGE'), key, number, number),
-          fc.tuple(fc.constant('LCS'), key, key, fc.constantFrom('LEN', 'IDX')),
-          fc.tuple(fc.constantFrom('MSET', 'MSETNX'), key, text, key, text),
-          fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
-          fc.tuple(fc.constant('SET'), key, text, fc.constantFrom('NX', 'XX', 'GET', 'KEEPTTL')),
-          fc.tuple(fc.constant('COPY'), key, key, fc.constant('REPLACE')),
-          fc.tuple(fc.constantFrom('RENAME', 'RENAMENX'), key, key),
-        );
-        await fc.assert(
-          fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
-            await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3', 'DBSIZE');
-          }),
-          { numRuns: 60 },
-        );
-      });
+    it('encodings are the same', async () => {
+      for (const value of encodings)
+        await pair().same(['SET', 'a', value], 'OBJECT ENCODING a', 'OBJECT REFCOUNT a', 'STRLEN a');
     });
-  },
-);
+
+    it('INCRBYFLOAT gives the same digits', async () => {
+      const digits = fc.stringMatching(/^[0-9]{1,25}$/);
+      const float = fc.oneof(
+        fc.tuple(fc.constantFrom('', '-', '+'), digits, digits).map(([sign, a, b]) => `${sign}${a}.${b}`),
+        fc
+          .tuple(fc.constantFrom('', '-'), digits, fc.integer({ min: -400, max: 400 }))
+          .map(([sign, a, e]) => `${sign}${a}e${e}`),
+        fc.double({ noNaN: true }).map(String),
+        fc.integer().map(String),
+        fc.integer({ min: -10_000, max: 10_000 }).map((n) => String(n / 100)),
+      );
+      await fc.assert(
+        fc.asyncProperty(
+          fc.array(fc.tuple(float, float), { minLength: 20, maxLength: 20 }),
+          async (pairs) => {
+            const commands = pairs.flatMap(([a, b]) => [
+              ['SET', 'f', a],
+              ['INCRBYFLOAT', 'f', b],
+              ['INCRBYFLOAT', 'f', a],
+            ]);
+            await pair().same(...commands);
+          },
+        ),
+        { numRuns: 40 },
+      );
+    });
+
+    it('random sequences of commands give the same replies', async () => {
+      const key = fc.constantFrom('k1', 'k2', 'k3');
+      const text = fc.oneof(
+        fc.constantFrom('', '0', '1', '-5', '99', 'abc', '9223372036854775807', 'long'.repeat(20)),
+        fc.string({ unit: fc.constantFrom('a', 'b', '\x00', '\xff'), maxLength: 12 }),
+      );
+      const number = fc.oneof(
+        fc.integer({ min: -8, max: 30 }),
+        fc.constantFrom('x', '9223372036854775807', 1500),
+      );
+      const command = fc.oneof(
+        fc.tuple(fc.constantFrom('SET', 'APPEND', 'GETSET', 'SETNX', 'INCRBY', 'INCRBYFLOAT'), key, text),
+        fc.tuple(fc.constantFrom('GET', 'STRLEN', 'INCR', 'DECR', 'GETDEL', 'DEL', 'GETEX'), key),
+        fc.tuple(fc.constant('SETRANGE'), key, number, text),
+        fc.tuple(fc.constant('GETRANGE'), key, number, number),
+        fc.tuple(fc.constant('LCS'), key, key, fc.constantFrom('LEN', 'IDX')),
+        fc.tuple(fc.constantFrom('MSET', 'MSETNX'), key, text, key, text),
+        fc.tuple(fc.constant('OBJECT'), fc.constant('ENCODING'), key),
+        fc.tuple(fc.constant('SET'), key, text, fc.constantFrom('NX', 'XX', 'GET', 'KEEPTTL')),
+        fc.tuple(fc.constant('COPY'), key, key, fc.constant('REPLACE')),
+        fc.tuple(fc.constantFrom('RENAME', 'RENAMENX'), key, key),
+      );
+      await fc.assert(
+        fc.asyncProperty(fc.array(command, { minLength: 30, maxLength: 60 }), async (commands) => {
+          await pair().same('FLUSHALL', ...commands, 'MGET k1 k2 k3', 'DBSIZE');
+        }),
+        { numRuns: 60 },
+      );
+    });
+  });
+});

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { allRows } from '../../../../src/node/command-list.ts';
 import { commandInfos } from '../../../helpers/command-replies.ts';
 import { itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
-describe.skipIf(skipWithoutRedisServer)(`COMMAND compared with redis-server${redisServerNote}`, () => {
+describe('COMMAND compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   it('describes all commands and subcommands like redis-server', async () => {

@@ -7,7 +7,7 @@ import { syntaxLines } from '../../../../src/node/commands/table/syntax-lines.ts
 import { createCommandTable } from '../../../../src/node/commands/table/table.ts';
 import { commandDocs } from '../../../helpers/command-replies.ts';
 import { usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 describe('argument syntax', () => {
   it('only exists for known commands', () => {
@@ -61,7 +61,7 @@ describe('argument syntax', () => {
   });
 });
 
-describe.skipIf(skipWithoutRedisServer)(`COMMAND DOCS compared with redis-server${redisServerNote}`, () => {
+describe('COMMAND DOCS compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   it('has the same content for all commands, except for descriptive texts', async () => {

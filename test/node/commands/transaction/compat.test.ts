@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'a simple transaction': ['MULTI', 'SET a 1', 'INCR a', 'GET a', 'GET none', 'EXEC', 'GET a'],
@@ -84,7 +84,7 @@ const scripts: Record<string, readonly Command[]> = {
   'subcommands named like RESET in a transaction': ['MULTI', 'SLOWLOG RESET', 'LATENCY RESET', 'EXEC'],
 };
 
-describe.skipIf(skipWithoutRedisServer)(`transactions compared with redis-server${redisServerNote}`, () => {
+describe('transactions compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, scripts);

@@ -1,10 +1,11 @@
 /** Exchanges RDB values with redis-server in both directions, and compares how both handle corrupt ones. */
+
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { typeRows } from '../../../../src/node/keyspace/types/types.ts';
 import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
 import { type Command, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { payloads } from '../../../protocol/rdb/payloads.ts';
 
 const kept = new Set<string>(typeRows.map(({ name }) => name));
@@ -20,7 +21,7 @@ function sealed(payload: Buffer): Buffer {
   return payload;
 }
 
-describe.skipIf(skipWithoutRedisServer)(`RDB values exchanged with redis-server${redisServerNote}`, () => {
+describe('RDB values exchanged with redis-server', needs('redis-server'), () => {
   const pair = usePair({ directives: ['--sanitize-dump-payload', 'yes'] });
   const LOOK: readonly Command[] = ['DEBUG DIGEST-VALUE k', 'OBJECT ENCODING k', 'TYPE k'];
 

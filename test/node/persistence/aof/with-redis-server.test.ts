@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { allTypeCommands } from '../../../helpers/all-types.ts';
+import { needs } from '../../../helpers/engines.ts';
 import type { RawConnection } from '../../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../../helpers/standalone.ts';
 
 const LATER_MS = Date.now() + 3_600_000;
@@ -30,89 +31,86 @@ const engines: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'bundled'],
 ];
 
-describe.skipIf(skipWithoutRedisServer)(
-  `append only files shared with redis-server${redisServerNote}`,
-  () => {
-    let dir = '';
-    const running: Standalone[] = [];
-    beforeEach(() => {
-      dir = mkdtempSync(join(tmpdir(), 'trib-aof-both-'));
-    });
-    afterEach(async () => {
-      for (const server of running.splice(0)) await server.stop();
-      rmSync(dir, { recursive: true, force: true });
-    });
+describe('append only files shared with redis-server', needs('redis-server'), () => {
+  let dir = '';
+  const running: Standalone[] = [];
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), 'trib-aof-both-'));
+  });
+  afterEach(async () => {
+    for (const server of running.splice(0)) await server.stop();
+    rmSync(dir, { recursive: true, force: true });
+  });
 
-    const start = async (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> => {
-      const server = await startStandalone(engine, ['--dir', dir, '--appendonly', 'yes', ...directives]);
-      running.push(server);
-      await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
-      return server;
+  const start = async (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> => {
+    const server = await startStandalone(engine, ['--dir', dir, '--appendonly', 'yes', ...directives]);
+    running.push(server);
+    await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
+    return server;
+  };
+  const stop = async (server: Standalone): Promise<void> => {
+    running.splice(running.indexOf(server), 1);
+    // SHUTDOWN closes the connection instead of replying.
+    await server.client.call('SHUTDOWN', 'NOSAVE').catch(() => undefined);
+    await server.stop();
+  };
+  const check = (): string => {
+    const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
+    return execFileSync('redis-check-aof', [manifest], { encoding: 'utf8' });
+  };
+
+  describe.each(['yes', 'no'])('with aof-use-rdb-preamble %s', (preamble) => {
+    it.each(engines)(
+      'written by %s can be read and continued by %s',
+      async (writer, reader) => {
+        const one = await start(writer, '--aof-use-rdb-preamble', preamble);
+        await write(one.client, 1, 60);
+        await one.client.text('SELECT', 3);
+        await one.client.text('SET', 'elsewhere', 'x\r\n\xff');
+        await one.client.text('SELECT', 0);
+        await rewritten(one);
+        await write(one.client, 2, 40);
+        const digest = await one.client.text('DEBUG', 'DIGEST');
+        await stop(one);
+        expect(check()).toContain('All AOF files and manifest are valid');
+
+        const two = await start(reader, '--aof-use-rdb-preamble', preamble);
+        expect(await two.client.text('DEBUG', 'DIGEST')).toBe(digest);
+        await two.client.text('SET', 'of the second', '1');
+        await rewritten(two);
+        await two.client.text('APPEND', 'of the second', '2');
+        await stop(two);
+
+        const three = await start(writer);
+        expect(await three.client.text('GET', 'of the second')).toBe('12');
+        await three.client.text('DEL', 'of the second');
+        expect(await three.client.text('DEBUG', 'DIGEST')).toBe(digest);
+      },
+      60_000,
+    );
+  });
+
+  it('have the same INFO fields and BGREWRITEAOF replies', async () => {
+    const [ours, theirs] = [
+      await start('bundled'),
+      await startStandalone('redis-server', ['--appendonly', 'yes']),
+    ];
+    running.push(theirs);
+    const fields = async ({ client }: Standalone): Promise<string[]> =>
+      (await client.text('INFO', 'persistence')).split('\r\n').map((line) => line.split(':')[0] as string);
+    expect(await fields(ours)).toEqual(await fields(theirs));
+    for (const server of [ours, theirs]) {
+      await server.client.text('CONFIG', 'SET', 'rdb-key-save-delay', '200000');
+      await server.client.text('DEBUG', 'POPULATE', '20');
+    }
+    const words = async ({ client }: Standalone): Promise<string[]> => {
+      const replies = [await client.call('BGREWRITEAOF'), await client.call('BGREWRITEAOF')];
+      await client.call('CONFIG', 'SET', 'appendonly', 'no');
+      await client.call('MULTI');
+      await client.call('BGREWRITEAOF');
+      replies.push(...((await client.call('EXEC')) as (string | Error)[]));
+      return replies.map(String);
     };
-    const stop = async (server: Standalone): Promise<void> => {
-      running.splice(running.indexOf(server), 1);
-      // SHUTDOWN closes the connection instead of replying.
-      await server.client.call('SHUTDOWN', 'NOSAVE').catch(() => undefined);
-      await server.stop();
-    };
-    const check = (): string => {
-      const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
-      return execFileSync('redis-check-aof', [manifest], { encoding: 'utf8' });
-    };
-
-    describe.each(['yes', 'no'])('with aof-use-rdb-preamble %s', (preamble) => {
-      it.each(engines)(
-        'written by %s can be read and continued by %s',
-        async (writer, reader) => {
-          const one = await start(writer, '--aof-use-rdb-preamble', preamble);
-          await write(one.client, 1, 60);
-          await one.client.text('SELECT', 3);
-          await one.client.text('SET', 'elsewhere', 'x\r\n\xff');
-          await one.client.text('SELECT', 0);
-          await rewritten(one);
-          await write(one.client, 2, 40);
-          const digest = await one.client.text('DEBUG', 'DIGEST');
-          await stop(one);
-          expect(check()).toContain('All AOF files and manifest are valid');
-
-          const two = await start(reader, '--aof-use-rdb-preamble', preamble);
-          expect(await two.client.text('DEBUG', 'DIGEST')).toBe(digest);
-          await two.client.text('SET', 'of the second', '1');
-          await rewritten(two);
-          await two.client.text('APPEND', 'of the second', '2');
-          await stop(two);
-
-          const three = await start(writer);
-          expect(await three.client.text('GET', 'of the second')).toBe('12');
-          await three.client.text('DEL', 'of the second');
-          expect(await three.client.text('DEBUG', 'DIGEST')).toBe(digest);
-        },
-        60_000,
-      );
-    });
-
-    it('have the same INFO fields and BGREWRITEAOF replies', async () => {
-      const [ours, theirs] = [
-        await start('bundled'),
-        await startStandalone('redis-server', ['--appendonly', 'yes']),
-      ];
-      running.push(theirs);
-      const fields = async ({ client }: Standalone): Promise<string[]> =>
-        (await client.text('INFO', 'persistence')).split('\r\n').map((line) => line.split(':')[0] as string);
-      expect(await fields(ours)).toEqual(await fields(theirs));
-      for (const server of [ours, theirs]) {
-        await server.client.text('CONFIG', 'SET', 'rdb-key-save-delay', '200000');
-        await server.client.text('DEBUG', 'POPULATE', '20');
-      }
-      const words = async ({ client }: Standalone): Promise<string[]> => {
-        const replies = [await client.call('BGREWRITEAOF'), await client.call('BGREWRITEAOF')];
-        await client.call('CONFIG', 'SET', 'appendonly', 'no');
-        await client.call('MULTI');
-        await client.call('BGREWRITEAOF');
-        replies.push(...((await client.call('EXEC')) as (string | Error)[]));
-        return replies.map(String);
-      };
-      expect(await words(ours)).toEqual(await words(theirs));
-    });
-  },
-);
+    expect(await words(ours)).toEqual(await words(theirs));
+  });
+});

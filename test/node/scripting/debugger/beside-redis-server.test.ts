@@ -1,4 +1,5 @@
 /** Runs the same sessions with redis-server's script debugger and the node's, and compares the output. */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Pair, usePair } from '../../../helpers/compat.ts';
 import { type DebuggedScript, DebuggingClient, type DebugWord } from '../../../helpers/debugging.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 interface Conversation extends DebuggedScript {
   /** Debugger commands, split at spaces. */
@@ -151,55 +152,52 @@ async function fill(pair: Pair): Promise<void> {
   await pair.run(['SET string hello']);
 }
 
-describe.skipIf(skipWithoutRedisServer)(
-  `the script debugger compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
+describe('the script debugger compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
 
-    describe.each(['YES', 'SYNC'] as const)('SCRIPT DEBUG %s', (mode) => {
-      it.each(Object.entries(conversations))('%s', async (_name, conversation) => {
-        await fill(pair());
-        const redis = await transcript(pair().redis.port, mode, conversation);
-        expect(await transcript(pair().node.port, mode, conversation)).toEqual(redis);
-        // Compare what remains of the script's writes.
-        await pair().same('DBSIZE', 'GET string', 'GET k', 'LRANGE list 0 -1');
-      });
+  describe.each(['YES', 'SYNC'] as const)('SCRIPT DEBUG %s', (mode) => {
+    it.each(Object.entries(conversations))('%s', async (_name, conversation) => {
+      await fill(pair());
+      const redis = await transcript(pair().redis.port, mode, conversation);
+      expect(await transcript(pair().node.port, mode, conversation)).toEqual(redis);
+      // Compare what remains of the script's writes.
+      await pair().same('DBSIZE', 'GET string', 'GET k', 'LRANGE list 0 -1');
     });
+  });
 
-    it('SCRIPT DEBUG errors', async () => {
-      await pair().reset();
-      await pair().same('PING', 'SCRIPT DEBUG YES');
-      await pair().same('SCRIPT DEBUG SYNC');
-      await pair().same(`EVALSHA ${'0'.repeat(40)} 0`);
-      await pair().same('SCRIPT DEBUG NO');
-      await pair().same(['EVAL', 'return 1', 0]);
+  it('SCRIPT DEBUG errors', async () => {
+    await pair().reset();
+    await pair().same('PING', 'SCRIPT DEBUG YES');
+    await pair().same('SCRIPT DEBUG SYNC');
+    await pair().same(`EVALSHA ${'0'.repeat(40)} 0`);
+    await pair().same('SCRIPT DEBUG NO');
+    await pair().same(['EVAL', 'return 1', 0]);
+  });
+
+  describe('redis-cli', () => {
+    let dir = '';
+    beforeAll(() => {
+      dir = mkdtempSync(join(tmpdir(), 'trib-ldb-'));
+      writeFileSync(
+        join(dir, 'script.lua'),
+        "local n = redis.call('incr', KEYS[1])\nredis.breakpoint()\nlocal t = {n, ARGV[1]}\nreturn t\n",
+      );
     });
+    afterAll(() => rmSync(dir, { recursive: true }));
 
-    describe('redis-cli', () => {
-      let dir = '';
-      beforeAll(() => {
-        dir = mkdtempSync(join(tmpdir(), 'trib-ldb-'));
-        writeFileSync(
-          join(dir, 'script.lua'),
-          "local n = redis.call('incr', KEYS[1])\nredis.breakpoint()\nlocal t = {n, ARGV[1]}\nreturn t\n",
-        );
-      });
-      afterAll(() => rmSync(dir, { recursive: true }));
-
-      it.each(['--ldb', '--ldb-sync-mode'])('%s --eval', async (option) => {
-        await fill(pair());
-        const run = (port: number): Promise<string> =>
-          new Promise((resolve, reject) => {
-            const args = ['-p', String(port), option, '--eval', join(dir, 'script.lua'), 'n', ',', 'v'];
-            const child = execFile('redis-cli', args, { timeout: 30_000 }, (failure, stdout, stderr) =>
-              failure ? reject(failure) : resolve(stdout + stderr),
-            );
-            child.stdin?.end('help\ns\np\nc\nlist\nrestart\nw\nb 4\nc\nt\nc\nc\nget n\nquit\n');
-          });
-        const ofRedis = await run(pair().redis.port);
-        expect(ofRedis).toContain('Lua debugging session ended');
-        expect(await run(pair().node.port)).toBe(ofRedis);
-      });
+    it.each(['--ldb', '--ldb-sync-mode'])('%s --eval', async (option) => {
+      await fill(pair());
+      const run = (port: number): Promise<string> =>
+        new Promise((resolve, reject) => {
+          const args = ['-p', String(port), option, '--eval', join(dir, 'script.lua'), 'n', ',', 'v'];
+          const child = execFile('redis-cli', args, { timeout: 30_000 }, (failure, stdout, stderr) =>
+            failure ? reject(failure) : resolve(stdout + stderr),
+          );
+          child.stdin?.end('help\ns\np\nc\nlist\nrestart\nw\nb 4\nc\nt\nc\nc\nget n\nquit\n');
+        });
+      const ofRedis = await run(pair().redis.port);
+      expect(ofRedis).toContain('Lua debugging session ended');
+      expect(await run(pair().node.port)).toBe(ofRedis);
     });
-  },
-);
+  });
+});

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { TestEngine } from '../../../helpers/engines.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { startGroup } from '../../../helpers/sentinels.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 
 /** The events of one failover by a single Sentinel, with names instead of ports and ids. */
 async function eventsOf(engine: TestEngine): Promise<string[]> {
@@ -33,7 +34,7 @@ async function eventsOf(engine: TestEngine): Promise<string[]> {
   }
 }
 
-describe.skipIf(skipWithoutRedisServer)(`the events of a failover${redisServerNote}`, () => {
+describe('the events of a failover', needs('redis-server'), () => {
   it('are those of a Sentinel of redis-server', async () => {
     const [redis, ours] = [await eventsOf('redis-server'), await eventsOf('bundled')];
     // Replicas have no order in Redis.

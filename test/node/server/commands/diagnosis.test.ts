@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   LOLWUT: [
@@ -32,32 +32,29 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `LOLWUT, MODULE and MEMORY compared with redis-server${redisServerNote}`,
-  () => {
-    const pair = usePair();
-    itAnswersAlike(pair, scripts);
+describe('LOLWUT, MODULE and MEMORY compared with redis-server', needs('redis-server'), () => {
+  const pair = usePair();
+  itAnswersAlike(pair, scripts);
 
-    it('MEMORY STATS returns fields of redis-server and counts keys', async () => {
-      await pair().reset();
-      const { redis, node } = await pair().run([
-        'MSET a 1 b 2 c 3',
-        'MEMORY STATS',
-        'MEMORY DOCTOR',
-        'MEMORY MALLOC-STATS',
-      ]);
-      const names = (reply: string | undefined): string[] =>
-        Array.from((reply ?? '').matchAll(/^([a-z]+[.-]?[a-z.-]+)\r$/gm), ([, name]) => name ?? '');
-      expect(names(redis[1])).toEqual(expect.arrayContaining(names(node[1])));
-      expect(names(node[1]).length).toBeGreaterThan(10);
-      expect(node[1]).toContain('\r\nkeys.count\r\n:3\r\n');
-      expect(node[2]).toMatch(/^\$\d+\r\n\S/);
-      expect(node[3]).toMatch(/old_space: size \d+/);
-    });
-  },
-);
+  it('MEMORY STATS returns fields of redis-server and counts keys', async () => {
+    await pair().reset();
+    const { redis, node } = await pair().run([
+      'MSET a 1 b 2 c 3',
+      'MEMORY STATS',
+      'MEMORY DOCTOR',
+      'MEMORY MALLOC-STATS',
+    ]);
+    const names = (reply: string | undefined): string[] =>
+      Array.from((reply ?? '').matchAll(/^([a-z]+[.-]?[a-z.-]+)\r$/gm), ([, name]) => name ?? '');
+    expect(names(redis[1])).toEqual(expect.arrayContaining(names(node[1])));
+    expect(names(node[1]).length).toBeGreaterThan(10);
+    expect(node[1]).toContain('\r\nkeys.count\r\n:3\r\n');
+    expect(node[2]).toMatch(/^\$\d+\r\n\S/);
+    expect(node[3]).toMatch(/old_space: size \d+/);
+  });
+});
 
-describe.skipIf(skipWithoutRedisServer)(`MODULE with enable-module-command${redisServerNote}`, () => {
+describe('MODULE with enable-module-command', needs('redis-server'), () => {
   const pair = usePair({ directives: ['--enable-module-command', 'local'] });
   itAnswersAlike(pair, {
     'cannot load modules': [

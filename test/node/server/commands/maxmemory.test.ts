@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { redisServerNote, skipWithoutRedisServer, until } from '../../../helpers/servers.ts';
+import { until } from '../../../helpers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
 import { WriteStream } from '../../../helpers/write-stream.ts';
 
@@ -19,7 +20,7 @@ const evicting = (policy: string, ...script: Command[]): Command[] => [
 ];
 const write = "return redis.call('SET', KEYS[1], 'x')";
 
-describe.skipIf(skipWithoutRedisServer)(`maxmemory${redisServerNote}`, () => {
+describe('maxmemory', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

@@ -1,7 +1,7 @@
 import { describe, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../../src/core/random.ts';
 import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../../helpers/servers.ts';
+import { needs } from '../../../../helpers/engines.ts';
 
 const hash = 'a'.repeat(64);
 
@@ -137,7 +137,7 @@ const calls = [
   ],
 ];
 
-describe.skipIf(skipWithoutRedisServer)(`ACL compared with redis-server${redisServerNote}`, () => {
+describe('ACL compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();
 
   itAnswersAlike(pair, {

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../../helpers/servers.ts';
+import { needs } from '../../../../helpers/engines.ts';
 
 /** Scripts without out-of-band messages: each command has exactly one reply. */
 const scripts: Record<string, readonly Command[]> = {
@@ -105,9 +105,6 @@ const scripts: Record<string, readonly Command[]> = {
   ],
 };
 
-describe.skipIf(skipWithoutRedisServer)(
-  `Pub/Sub commands compared with redis-server${redisServerNote}`,
-  () => {
-    itAnswersAlike(usePair(), scripts);
-  },
-);
+describe('Pub/Sub commands compared with redis-server', needs('redis-server'), () => {
+  itAnswersAlike(usePair(), scripts);
+});

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { drawGraph } from '../../../../../src/node/server/commands/latency/graph.ts';
 import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { redisServerNote, skipWithoutRedisServer } from '../../../../helpers/servers.ts';
+import { needs } from '../../../../helpers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'LATENCY without samples': [
@@ -43,7 +43,7 @@ const scripts: Record<string, readonly Command[]> = {
 const numbers = (reply: string | undefined): number[] =>
   Array.from((reply ?? '').matchAll(/^:(\d+)\r$/gm), ([, digits]) => Number(digits));
 
-describe.skipIf(skipWithoutRedisServer)(`LATENCY compared with redis-server${redisServerNote}`, () => {
+describe('LATENCY compared with redis-server', needs('redis-server'), () => {
   const pair = usePair({ directives: ['--enable-debug-command', 'yes'] });
   itAnswersAlike(pair, scripts);
 

@@ -1,0 +1,26 @@
+/** Names the real servers of the tests, and selects among them with TRIB_ENGINES. */
+import titles from '../../scripts/servers.json' with { type: 'json' };
+
+export type RealServer = keyof typeof titles;
+export type TestEngine = 'bundled' | RealServer;
+
+export const knownServers = Object.keys(titles) as readonly RealServer[];
+
+export function titleOf(engine: TestEngine): string {
+  return engine === 'bundled' ? 'bundled nodes' : titles[engine];
+}
+
+/** Parses "all" or names with commas between them. A release is a name too: "redis-7.0" for "redis-server". */
+export function parseEngines(text: string): readonly TestEngine[] {
+  const known = ['bundled', ...knownServers] as const;
+  if (text === 'all') return known;
+  return text.split(',').map((name) => {
+    const engine = known.find((one) => [one, titleOf(one).toLowerCase().replace(' ', '-')].includes(name));
+    if (engine !== undefined) return engine;
+    throw new Error(`TRIB_ENGINES has the unknown engine "${name}". Use all, or some of ${known.join(',')}.`);
+  });
+}
+
+const selection = process.env['TRIB_ENGINES'];
+/** Undefined without TRIB_ENGINES. */
+export const selectedEngines = selection ? parseEngines(selection) : undefined;
