@@ -49,6 +49,8 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
     case 'wait-serving':
     case 'wait-joined':
     case 'wait-replica-sync':
+    // Only needed for the steps that follow it.
+    case 'copy-libraries':
       return true;
     case 'move-slots': {
       const owned = SlotSet.fromRanges(nodeById(topology, step.target.id)?.slots ?? []);

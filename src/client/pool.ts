@@ -10,6 +10,7 @@ export class ClientPool {
   readonly clock: Clock;
   readonly options: ClientOptions;
   readonly #clients = new Map<string, NodeClient>();
+  #isClosed = false;
 
   constructor(options: ClientOptions, clock: Clock) {
     this.options = options;
@@ -25,6 +26,7 @@ export class ClientPool {
     let client = this.#clients.get(name);
     if (client === undefined) {
       client = new NodeClient(address, this.options, this.clock);
+      if (this.#isClosed) client.close();
       this.#clients.set(name, client);
     }
     return client;
@@ -38,7 +40,9 @@ export class ClientPool {
     return new ClientPool({ ...this.options, patienceMs: 0, connectTimeoutMs: shortTimeoutMs }, this.clock);
   }
 
+  /** Later requests fail, so that none can keep the process alive. */
   close(): void {
+    this.#isClosed = true;
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
   }

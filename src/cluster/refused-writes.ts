@@ -11,6 +11,8 @@ import { type ClusterNode, mastersOf, nameOfNode, type Topology } from './topolo
 export const writeSettings = ['save', 'stop-writes-on-bgsave-error', 'min-replicas-to-write'] as const;
 
 interface Refusal {
+  /** The error that clients get. */
+  readonly code: 'MISCONF' | 'NOREPLICAS' | 'OOM';
   /** Completes "Master X refuses writes". */
   readonly reason: string;
   readonly cure: string;
@@ -32,17 +34,28 @@ export function findRefusedWrites(topology: Topology): Finding[] {
 
 function refusalsOf({ view, address }: ClusterNode, seed: string): Refusal[] {
   const { info, settings } = view ?? {};
-  if (info === undefined || settings === undefined) return [];
+  return info === undefined || settings === undefined ? [] : writeRefusalsOf(info, settings, address, seed);
+}
+
+/** Why a master refuses writes. */
+export function writeRefusalsOf(
+  info: InfoFields,
+  settings: ReadonlyMap<string, string>,
+  address: ClusterNode['address'],
+  seed: string,
+): Refusal[] {
   const saves = settings.get('save') !== '' && settings.get('stop-writes-on-bgsave-error') === 'yes';
   const found: Refusal[] = [];
   if (saves && info.get('rdb_last_bgsave_status') === 'err') {
     found.push({
+      code: 'MISCONF',
       reason: 'its last save to disk failed (MISCONF)',
       cure: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it.',
     });
   }
   if (info.get('aof_enabled') === '1' && info.get('aof_last_write_status') === 'err') {
     found.push({
+      code: 'MISCONF',
       reason: 'it cannot write to its append only file (MISCONF)',
       cure: 'See its log and the free space of its disk. The node tries again every second.',
     });
@@ -52,12 +65,14 @@ function refusalsOf({ view, address }: ClusterNode, seed: string): Refusal[] {
   const good = infoNumber(info, 'min_slaves_good_slaves') ?? wanted;
   if (good < wanted) {
     found.push({
+      code: 'NOREPLICAS',
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,
       cure: `Start its replicas again, or add one: \`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}\`.`,
     });
   }
   if (isFull(info)) {
     found.push({
+      code: 'OOM',
       reason: 'it has reached maxmemory, and its maxmemory-policy is noeviction (OOM)',
       cure: `Raise maxmemory, or move slots to other masters: \`trib rebalance ${seed} --by memory\`.`,
     });

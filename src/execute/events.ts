@@ -2,12 +2,14 @@
  * Defines the events of a running operation as data. All views show this one stream; --events prints it as NDJSON,
  * one event per line, each with the version of the format.
  */
+
 import type { Finding } from '../cluster/health.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Comparison } from '../operations/topology/plan-differences.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import type { Account, Preflight } from '../plan/reports.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Group } from '../sentinel/group.ts';
@@ -30,6 +32,8 @@ export type TribEvent =
   | { readonly type: 'failover-started'; readonly master: string }
   /** The plan was made; nothing has been changed yet. */
   | { readonly type: 'planned'; readonly plan: Plan; readonly topology: Topology }
+  /** The plan was checked against the state of its nodes. After a refusal the operation throws. */
+  | ({ readonly type: 'preflight' } & Preflight)
   /** The plan was written to a file, before its first effect. */
   | { readonly type: 'plan-saved'; readonly file: string }
   | { readonly type: 'step-started'; readonly index: number; readonly count: number; readonly step: Step }
@@ -176,6 +180,8 @@ export type TribEvent =
   | { readonly type: 'backup-made'; readonly dir: string; readonly manifest: BackupManifest }
   /** A cluster was compared with a topology file. */
   | ({ readonly type: 'compared' } & Comparison)
+  /** The keys were counted after the plan had ended, however it ended. */
+  | ({ readonly type: 'accounted' } & Account)
   | Finished;
 
 /** The last event of an operation that did not throw. */

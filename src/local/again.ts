@@ -2,8 +2,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { withTools } from '../engine/with-tools.ts';
 import type { TribEvent } from '../execute/events.ts';
-import { type OperationOptions, withTools } from '../execute/options.ts';
+import type { OperationOptions } from '../execute/options.ts';
 import { checkedParts, checkTopology } from '../operations/check/run.ts';
 import { impatient, untilReady } from '../operations/wait/run.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';

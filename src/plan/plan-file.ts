@@ -32,6 +32,7 @@ export function parsePlan(text: string): Plan {
     steps: fields.objects('steps').map(stepOf),
     // Plans of older versions have no shards.
     ...(fields.has('shards') ? { shards: fields.objects('shards').map(shardIn) } : {}),
+    ...(fields.has('cacheIds') && { cacheIds: fields.texts('cacheIds') }),
   } as const;
   const operation = fields.oneOf('operation', planOperations);
   switch (operation) {
@@ -94,5 +95,8 @@ function moveOptionsOf(fields: Fields): MoveOptions {
     bigKeys: fields.has('bigKeys') ? fields.oneOf('bigKeys', bigKeysPolicies) : defaultMoveOptions.bigKeys,
     keysPerSecond: fields.has('keysPerSecond') ? Math.max(1, fields.whole('keysPerSecond')) : undefined,
     engine: fields.has('engine') ? fields.oneOf('engine', engines) : defaultMoveOptions.engine,
+    ...(fields.flag('allowEviction') && { allowEviction: true }),
+    ...(fields.flag('ignoreLaggingReplicas') && { ignoreLaggingReplicas: true }),
+    ...(fields.has('replicaTimeoutMs') && { replicaTimeoutMs: fields.whole('replicaTimeoutMs') }),
   };
 }

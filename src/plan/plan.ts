@@ -24,8 +24,20 @@ export type { WaitAgreement, WaitServing } from '../steps/waits/plan.ts';
 
 export const PLAN_VERSION = 2;
 
+/** Risks that the operator accepts. A plan records them, so that they also apply when it is resumed. */
+export interface SafetyOptions {
+  /** Add keys to nodes that then evict keys or exceed their maxmemory. */
+  readonly allowEviction?: boolean | undefined;
+  /** Do not wait for the replicas of nodes that receive keys. */
+  readonly ignoreLaggingReplicas?: boolean | undefined;
+  /** How long these replicas may stay behind before the operation stops. */
+  readonly replicaTimeoutMs?: number | undefined;
+}
+
+export const defaultReplicaTimeoutMs = 30_000;
+
 /** Options for moving keys. */
-export interface MoveOptions {
+export interface MoveOptions extends SafetyOptions {
   /** Timeout of MIGRATE: the longest pause between two bytes exchanged by source and target. */
   readonly timeoutMs: number;
   /** Keys per MIGRATE; undefined: adapt the number to the measured time. */
@@ -64,6 +76,11 @@ export const defaultMoveOptions: MoveOptions = {
   engine: 'auto',
 };
 
+/** True if the operator has chosen an option that only MIGRATE supports. */
+export function needsMigrate({ replace, bigKeys, pipeline, keysPerSecond }: MoveOptions): boolean {
+  return replace || bigKeys !== 'alone' || pipeline !== undefined || keysPerSecond !== undefined;
+}
+
 /** Operations that change a cluster by a plan. */
 export const planOperations = [
   'create',
@@ -91,6 +108,11 @@ interface AnyPlan {
   readonly steps: readonly Step[];
   /** The affected shards when the plan was made, needed to follow failovers. */
   readonly shards?: readonly Shard[];
+  /**
+   * IDs of the nodes that were already evicting keys when the plan was made. A node that the plan itself has filled
+   * must not pass for a cache when the plan is resumed.
+   */
+  readonly cacheIds?: readonly string[];
 }
 
 export interface CreatePlan extends AnyPlan {

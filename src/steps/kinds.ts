@@ -1,9 +1,10 @@
 /** Lists all kinds of steps. */
+
 import { activateMastersKind } from './activate-masters/plan.ts';
 import { assignSlotsKind } from './assign-slots/plan.ts';
 import { cancelMigrationKind } from './cancel-migration/plan.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims/plan.ts';
-import { copyFunctionsKind } from './copy-functions/plan.ts';
+import { copyFunctionsKind, copyLibrariesKind } from './copy-functions/plan.ts';
 import { failoverKind, takeOverKind } from './failover/plan.ts';
 import { forgetKind } from './forget/plan.ts';
 import { gatherKeysKind } from './gather-keys/plan.ts';
@@ -38,6 +39,7 @@ const stepKinds = {
   'move-slots': moveSlotsKind,
   'cancel-migration': cancelMigrationKind,
   'copy-functions': copyFunctionsKind,
+  'copy-libraries': copyLibrariesKind,
   failover: failoverKind,
   'take-over': takeOverKind,
   forget: forgetKind,

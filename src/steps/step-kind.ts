@@ -1,7 +1,7 @@
 /**
  * Defines a kind of step: how it is described, which nodes it needs, why it can no longer be executed, how it changes
  * after a failover, and how it is parsed. Each kind has a folder with plan.ts, listed in kinds.ts, and run.ts, listed
- * in execute/executor.ts.
+ * in engine/executor.ts.
  */
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import type { Fields } from '../plan/fields.ts';

@@ -6,7 +6,7 @@ export const src = resolve(import.meta.dirname, '../../src');
 /** The first match counts. */
 const layersByName: readonly (readonly [RegExp, string])[] = [
   [/^steps\/(?:[^/]+|[^/]+\/plan[^/]*)$/, 'plan'],
-  [/^steps\//, 'execute'],
+  [/^(?:steps|engine)\//, 'execute'],
   [/^operations\/(?:index|[^/]+\/command)\.ts$/, 'commands'],
   [/^operations\/[^/]+\/plan[^/]*$/, 'plan'],
   [/^operations\/[^/]+\/run[^/]*$/, 'execute'],

@@ -1,5 +1,5 @@
 /** Formats the load of slots and masters. */
-import { byteCount } from './progress-text.ts';
+import { byteCount } from '../../core/byte-count.ts';
 
 /** "0.25% CPU", "34.1% CPU": share of one processor. */
 export function cpuText(usecPerSecond: number): string {

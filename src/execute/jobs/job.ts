@@ -26,7 +26,7 @@ export const pacedSteps: ReadonlySet<Step['kind']> = new Set(['move-slots', 'gat
 export class Job {
   readonly #tools: JobTools;
   readonly #progress: JobProgress;
-  #planned: { readonly plan: Plan; readonly topology: Topology } | undefined;
+  #plan: Plan | undefined;
   #startedAt = '';
   #listener: JobListener | undefined;
 
@@ -35,13 +35,12 @@ export class Job {
     this.#progress = new JobProgress(tools.clock);
   }
 
-  /** Handles every event of the run. The first step announces the job to the cluster. */
+  /** Handles every event of the run. */
   saw(event: TribEvent): void {
     if (event.type === 'planned') {
-      this.#planned = event;
+      this.#plan = event.plan;
       this.#progress.begin(event.plan);
     }
-    if (event.type === 'step-started' && this.#listener === undefined) this.#announce();
     this.#progress.saw(event);
   }
 
@@ -49,13 +48,17 @@ export class Job {
     this.#listener?.close();
   }
 
-  #announce(): void {
+  get isAnnounced(): boolean {
+    return this.#listener !== undefined;
+  }
+
+  /** Resolves when other processes can find this run, or the masters have refused that. */
+  async announce(topology: Topology): Promise<void> {
+    if (this.isAnnounced) return;
     const { pool, clock } = this.#tools;
     this.#startedAt = new Date(clock.nowMs()).toISOString();
     this.#listener = new JobListener(pool, clock, (question) => this.#answer(question));
-    const topology = this.#planned?.topology;
-    if (topology !== undefined)
-      this.#listener.listen(answeringMasters(topology).map(({ address }) => address));
+    await this.#listener.listen(answeringMasters(topology).map(({ address }) => address));
   }
 
   #answer({ change }: Question): Answer {
@@ -64,7 +67,7 @@ export class Job {
   }
 
   #change(change: PaceChange): string[] {
-    const steps = this.#planned?.plan.steps ?? [];
+    const steps = this.#plan?.steps ?? [];
     if (!steps.some(({ kind }) => pacedSteps.has(kind)))
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
     this.#tools.pace.change(change);
@@ -75,7 +78,7 @@ export class Job {
     const { slots, keys, keysPerSecond } = this.#progress;
     return {
       id: this.#tools.jobId,
-      operation: this.#planned?.plan.operation ?? 'reshard',
+      operation: this.#plan?.operation ?? 'reshard',
       startedAt: this.#startedAt,
       host: hostname(),
       pid: process.pid,

@@ -30,9 +30,9 @@ export class JobListener {
     this.#answer = answer;
   }
 
-  /** Returns immediately. */
-  listen(nodes: readonly Address[]): void {
-    for (const node of nodes) void this.#listenAt(node);
+  /** Resolves after the first attempt on every node. */
+  async listen(nodes: readonly Address[]): Promise<void> {
+    await Promise.all(nodes.map((node) => this.#listenAt(node)));
   }
 
   close(): void {

@@ -22,10 +22,12 @@ export async function otherSlotJobs(
 /** Throws a TribError ("unsafe") if there is such a job. */
 export async function refuseBesideJobs(tools: JobTools, topology: Topology): Promise<void> {
   const jobs = await otherSlotJobs(tools, topology);
-  if (jobs.length === 0) return;
-  const nowMs = tools.clock.nowMs();
+  if (jobs.length > 0) throw jobsRunning(jobs, topology, tools.clock.nowMs());
+}
+
+export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = formatAddress(topology.seed);
-  throw new TribError('unsafe', jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
+  return new TribError('unsafe', jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
     hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: trib pace ${seed}`,
   });
 }

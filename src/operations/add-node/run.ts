@@ -1,10 +1,11 @@
 /** Adds a new, empty node to a cluster. */
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { surveyNewcomer } from '../../execute/newcomer.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { survey } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -27,6 +28,6 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
     const request = options.request(topology);
     const newcomer = await surveyNewcomer(tools.pool, options.newNode);
     const plan = planAddNode(topology, newcomer, request);
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }

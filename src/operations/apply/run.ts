@@ -4,12 +4,13 @@ import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { successionNote } from '../../engine/master-tracker.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { channel } from '../../execute/channel.ts';
 import { surveyAfterElections } from '../../execute/elections.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { successionNote } from '../../execute/master-tracker.ts';
-import { type OperationOptions, stepContext, type Tools, withTools } from '../../execute/options.ts';
+import { type OperationOptions, stepContext, type Tools } from '../../execute/options.ts';
 import { askNode, survey } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
@@ -37,7 +38,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
         hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
       });
     }
-    yield yield* carryOut(withoutDoneMoves(plan, topology), topology, tools, options);
+    yield yield* runPlan(withoutDoneMoves(plan, topology), topology, tools, options);
   });
 }
 

@@ -1,7 +1,7 @@
 /** Lines about a backup, in the words of redis-cli. Source: redis-cli.c clusterManagerCommandBackup. */
 import { join } from 'node:path';
 import type { Session } from '../../cli/session.ts';
-import { byteCount } from '../../cli/views/progress-text.ts';
+import { byteCount } from '../../core/byte-count.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';

@@ -11,11 +11,12 @@ import { type Finding, findProblems } from '../../cluster/health.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { BackupFolder } from '../../execute/backup/folder.ts';
 import { chooseSources, type ShardSource } from '../../execute/backup/sources.ts';
 import { channel } from '../../execute/channel.ts';
 import type { Finished, TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { surveySettled } from '../../execute/settle.ts';
 import {
   type BackupFile,
@@ -46,7 +47,7 @@ const progressEveryMs = 100;
  * the folder is in use, "failed" if a shard or the disk fails; the folder is then left empty.
  */
 export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool, clock }) {
+  return withTools(options, async function* ({ pool, clock, signal: interruption }) {
     const startMs = clock.monotonicMs();
     const createdAt = new Date(clock.nowMs()).toISOString();
     const topology = yield* surveySettled({ pool, clock }, options.seeds);
@@ -66,7 +67,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     });
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();
-    const signal = AbortSignal.any([stop.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+    const signal = AbortSignal.any([stop.signal, interruption]);
     let saving: Promise<unknown> | undefined;
     let isSettled = false;
     try {
@@ -93,7 +94,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     } catch (error) {
       await folder.abandon();
       isSettled = true;
-      if (options.signal?.aborted !== true) throw error;
+      if (!interruption.aborted) throw error;
       yield finished('interrupted', []);
     } finally {
       // The consumer stopped reading events.

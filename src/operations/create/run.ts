@@ -1,9 +1,10 @@
 /** Creates a cluster from separate nodes. */
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type OperationOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { OperationOptions, Tools } from '../../execute/options.ts';
 import { askNode, survey, surveyEach } from '../../execute/survey.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
@@ -29,7 +30,7 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
       serveAtOnce: options.serveAtOnce ?? false,
       allowFewMasters: options.allowFewMasters ?? false,
     };
-    yield* carryOutCreate(planCreate(topology, request, tools.random), topology, tools, options);
+    yield* runCreatePlan(planCreate(topology, request, tools.random), topology, tools, options);
   });
 }
 
@@ -37,13 +38,13 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
 const announcedTimeoutMs = 2000;
 
 /** Executes the plan of a new cluster, then checks the result. */
-export async function* carryOutCreate(
+export async function* runCreatePlan(
   plan: CreatePlan,
   topology: Topology,
   tools: Tools,
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const finished = yield* carryOut(plan, topology, tools, options);
+  const finished = yield* runPlan(plan, topology, tools, options);
   if (finished.outcome !== 'done') {
     yield finished;
     return;

@@ -1,8 +1,9 @@
 /** Removes a node from a cluster. */
 import type { Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type OperationOptions, withTools } from '../../execute/options.ts';
+import type { OperationOptions } from '../../execute/options.ts';
 import { survey } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -20,6 +21,6 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'surveyed', topology };
     const plan = planDelNode(topology, options.request(topology));
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }

@@ -1,8 +1,9 @@
 /** Moves all slots of a master to the others. */
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { survey, surveyNow } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import { type DrainRequest, planDrain } from './plan.ts';
@@ -21,7 +22,7 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     yield { type: 'surveyed', topology };
     const request = options.request(topology);
     const plan = planDrain(topology, request);
-    const finished = yield* carryOut(plan, topology, tools, options);
+    const finished = yield* runPlan(plan, topology, tools, options);
     if (finished.outcome === 'done') {
       const now = await surveyNow(topology, tools);
       for (const message of whatFollows(topology, now, request.nodeId)) {

@@ -1,8 +1,9 @@
 /** Promotes a replica. */
 import type { Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { survey, unlessSentinel } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import { type FailoverRequest, planFailover } from './plan.ts';
@@ -27,6 +28,6 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
     }
     yield { type: 'surveyed', topology };
     const plan = planFailover(topology, options.request(topology));
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }

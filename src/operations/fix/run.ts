@@ -9,11 +9,12 @@ import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { Finished, TribEvent } from '../../execute/events.ts';
 import { findMovesByOthers, type MovesByOthers, noMoves } from '../../execute/jobs/moves-by-others.ts';
 import { KeysDiffer } from '../../execute/keys-differ.ts';
-import { type OperationOptions, type SeededOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { OperationOptions, SeededOptions, Tools } from '../../execute/options.ts';
 import { askUnreadable } from '../../execute/payload-readers.ts';
 import { askSlotFacts } from '../../execute/slot-facts.ts';
 import { survey } from '../../execute/survey.ts';
@@ -119,7 +120,7 @@ class Repair {
   ): AsyncGenerator<TribEvent, Finished | undefined> {
     const { approve, savePlan, ...rest } = this.#options;
     const options: OperationOptions = first ? this.#options : rest;
-    const events = carryOut(plan, topology, this.#tools, options);
+    const events = runPlan(plan, topology, this.#tools, options);
     let began = false;
     try {
       for (;;) {

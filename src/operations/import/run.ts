@@ -2,10 +2,11 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { lackingDatabases } from '../../execute/databases.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { surveySettled } from '../../execute/settle.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -64,7 +65,7 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
       copy: options.copy ?? false,
       options: options.moveOptions ?? defaultMoveOptions,
     });
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }
 

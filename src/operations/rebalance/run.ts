@@ -1,10 +1,11 @@
 /** Balances masters by weight. */
 import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { measureSlots } from '../../execute/measure-slots.ts';
-import { type SeededOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { SeededOptions, Tools } from '../../execute/options.ts';
 import { surveySettled } from '../../execute/settle.ts';
 import { measureLoad } from '../../execute/slot-load.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
@@ -45,7 +46,7 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     const loads = await loadsFor(request.by, topology, tools, measureMs);
     const plan = planRebalance(topology, request, loads);
     if (loads !== undefined && isLoadUnit(request.by)) yield* loadNotes(plan, loads);
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }
 

@@ -1,9 +1,10 @@
 /** Moves a number of slots to one master. */
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { survey } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
@@ -19,6 +20,6 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const plan = planReshard(topology, await options.request(topology));
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }

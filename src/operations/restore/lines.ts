@@ -1,7 +1,7 @@
 /** Lines about a restore. */
 import { basename } from 'node:path';
 import type { Session } from '../../cli/session.ts';
-import { byteCount } from '../../cli/views/progress-text.ts';
+import { byteCount } from '../../core/byte-count.ts';
 import type { TribEvent } from '../../execute/events.ts';
 
 export const restoreLines = { event };

@@ -4,12 +4,13 @@
  */
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { Holdable } from '../../execute/backup/holdable.ts';
 import { type ListedFile, listFiles, verifyFile } from '../../execute/backup/verify.ts';
-import { carryOut } from '../../execute/carry-out.ts';
 import { channel } from '../../execute/channel.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { SeededOptions, Tools } from '../../execute/options.ts';
 import { surveySettled } from '../../execute/settle.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import type { FoundFile } from './plan.ts';
@@ -53,7 +54,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
       onlyDb0: options.onlyDb0 ?? false,
       functions: options.functions ?? true,
     });
-    yield yield* carryOut(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, tools, options);
   });
 }
 

@@ -1,8 +1,9 @@
 /** Sets the node timeout of all nodes. */
 
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import { type SeededOptions, withTools } from '../../execute/options.ts';
+import type { SeededOptions } from '../../execute/options.ts';
 import { survey } from '../../execute/survey.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { notSaved } from '../../steps/set-node-timeout/run.ts';
@@ -19,7 +20,7 @@ export function setTimeoutOfNodes(options: SetTimeoutOptions): AsyncGenerator<Tr
     yield { type: 'surveyed', topology };
     const plan = planSetTimeout(topology, options.timeoutMs);
     const unsaved: string[] = [];
-    const running = carryOut(plan, topology, tools, options);
+    const running = runPlan(plan, topology, tools, options);
     for (;;) {
       const { value, done } = await running.next();
       if (done === true) {

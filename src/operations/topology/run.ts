@@ -3,12 +3,13 @@ import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
 import { type Topology, viewsOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { carryOut } from '../../execute/carry-out.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import { type OperationOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { OperationOptions, Tools } from '../../execute/options.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { planCreateAs } from '../create/plan.ts';
-import { carryOutCreate } from '../create/run.ts';
+import { runCreatePlan } from '../create/run.ts';
 import { planApplyLayout } from './plan.ts';
 import { type Comparison, compareLayout } from './plan-differences.ts';
 import { type Found, rosterOf } from './plan-roster.ts';
@@ -80,7 +81,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     const { cluster } = found;
     yield* compare(layout, found);
     const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
-    const finished = yield* carryOut(plan, cluster, tools, options);
+    const finished = yield* runPlan(plan, cluster, tools, options);
     if (finished.outcome === 'done' && plan.steps.length > 0) {
       const pool = tools.pool.impatient();
       const now = await surveyLayout(pool, layout).finally(() => pool.close());
@@ -107,7 +108,7 @@ async function* make(
   const topology = apart(found);
   yield { type: 'surveyed', topology };
   const plan = planFor(found, topology, options);
-  yield* carryOutCreate(plan, topology, tools, options);
+  yield* runCreatePlan(plan, topology, tools, options);
 }
 
 function planFor(found: Found, topology: Topology, options: CreateFromOptions): CreatePlan {

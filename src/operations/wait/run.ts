@@ -10,8 +10,9 @@ import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/r
 import type { Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { withTools } from '../../engine/with-tools.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import { type OperationOptions, type SeededOptions, type Tools, withTools } from '../../execute/options.ts';
+import type { OperationOptions, SeededOptions, Tools } from '../../execute/options.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../execute/survey.ts';
 import { surveyGroup } from '../../execute/survey-sentinels.ts';
 import { isLoading } from '../../protocol/text/server-replies.ts';

@@ -1,7 +1,7 @@
 /** Draws the table of nodes, with replicas below their master. */
 
-import { byteCount } from '../../cli/views/progress-text.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
+import { byteCount } from '../../core/byte-count.ts';
 import type { NodeState } from '../../execute/watch/node-states.ts';
 import type { WatchState } from '../../execute/watch/state.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

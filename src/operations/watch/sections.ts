@@ -2,10 +2,10 @@
 
 import type { Colour } from '../../cli/style.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
-import { byteCount } from '../../cli/views/progress-text.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { nameOfId, slotOwners } from '../../cluster/topology.ts';
+import { byteCount } from '../../core/byte-count.ts';
 import type { Severity } from '../../core/severity.ts';
 import type { RunningJob } from '../../execute/jobs/running-jobs.ts';
 import type { MoveState } from '../../execute/watch/moves.ts';

@@ -3,6 +3,7 @@
 export interface ListedClient {
   readonly id: string;
   readonly address: string;
+  readonly name: string;
   /** Since its last command. */
   readonly idleSeconds: number;
   /** Its last command in lower case; from Redis 7.0 on with the subcommand: "cluster|setslot". */
@@ -19,6 +20,14 @@ export function parseClients(text: string): ListedClient[] {
     );
     const [id, command] = [fields.get('id'), fields.get('cmd')];
     if (id === undefined || command === undefined) return [];
-    return [{ id, address: fields.get('addr') ?? '', idleSeconds: Number(fields.get('idle')), command }];
+    return [
+      {
+        id,
+        address: fields.get('addr') ?? '',
+        name: fields.get('name') ?? '',
+        idleSeconds: Number(fields.get('idle')),
+        command,
+      },
+    ];
   });
 }

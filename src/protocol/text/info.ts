@@ -41,3 +41,10 @@ export function infoDatabases(fields: InfoFields): DatabaseKeys[] {
 export function infoKeyCount(fields: InfoFields): number {
   return infoDatabases(fields).reduce((sum, { keys }) => sum + keys, 0);
 }
+
+/** Returns the number of keys that can expire, themselves or by their last field. */
+export function infoVolatileKeys(fields: InfoFields): number {
+  const lines = infoDatabases(fields).map(({ database }) => fields.get(`db${database}`));
+  const counts = lines.join().matchAll(/\b(?:expires|subexpiry|keys_with_volatile_items)=(\d+)/g);
+  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
+}

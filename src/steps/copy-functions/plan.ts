@@ -1,4 +1,5 @@
-/** Plans the step that copies functions to a new master. */
+/** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef, type StepKind } from '../step-kind.ts';
 
 export interface CopyFunctions {
@@ -17,5 +18,29 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
     kind: 'copy-functions',
     source: fields.node('source'),
     target: fields.node('target'),
+  }),
+};
+
+export interface CopyLibraries {
+  readonly kind: 'copy-libraries';
+  readonly source: Address;
+  /** The source is the server of an import, which has its own credentials. */
+  readonly isExternal: boolean;
+  readonly target: NodeRef;
+  readonly libraries: readonly string[];
+}
+
+export const copyLibrariesKind: StepKind<CopyLibraries> = {
+  describe: ({ source, target, libraries }) =>
+    `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
+  needs: ({ target }) => [target],
+  whyNot: () => [],
+  follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
+  parse: (fields) => ({
+    kind: 'copy-libraries',
+    source: fields.address('source'),
+    isExternal: fields.flag('isExternal'),
+    target: fields.node('target'),
+    libraries: fields.texts('libraries'),
   }),
 };

@@ -1,14 +1,16 @@
 /**
- * Copies functions to a new master with FUNCTION DUMP and RESTORE. Servers before 7.0 have no functions. Source:
+ * Copies functions from one server to another. Servers before 7.0 have no functions. Source:
  * redis-cli.c clusterManagerCommandAddNode.
  */
+
 import { type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import type { StepContext } from '../../execute/context.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
-import type { CopyFunctions } from './plan.ts';
+import { poolOfSource } from '../import-keys/source.ts';
+import type { CopyFunctions, CopyLibraries } from './plan.ts';
 
 const list = ['FUNCTION', 'LIST', 'WITHCODE'] as const;
 const dump = ['FUNCTION', 'DUMP'] as const;
@@ -33,6 +35,20 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   return 'done';
 }
 
+/** Never replaces a library that the target has. */
+export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<'done' | 'already'> {
+  const { pool, sourceCredentials } = context;
+  const target = pool.at(step.target.address);
+  const present = await librariesOf(target);
+  const missing = step.libraries.filter((name) => !present.has(name));
+  if (missing.length === 0) return 'already';
+  const sources = poolOfSource(pool, step.isExternal ? sourceCredentials : pool.options.credentials);
+  const libraries = await librariesOf(sources.at(step.source)).finally(() => sources.close());
+  for (const code of missing.flatMap((name) => libraries.get(name) ?? []))
+    await target.demand(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
+  return 'done';
+}
+
 /** The code of each library by name; empty if the server does not support functions. Throws a TribError. */
 export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<string, string>> {
   const [reply = null] = await client.pipeline([list], { repeatable: true });
@@ -40,6 +56,11 @@ export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<strin
     if (isUnknownCommand(reply.message)) return new Map();
     throw refusal(client.address, list, reply);
   }
+  return librariesIn(reply);
+}
+
+/** Parses the reply to FUNCTION LIST WITHCODE. */
+export function librariesIn(reply: Reply | undefined): ReadonlyMap<string, string> {
   const libraries = Array.isArray(reply) ? reply.map(fieldsOf) : [];
   return new Map(
     libraries.map((fields) => [fields.get('library_name') ?? '', fields.get('library_code') ?? '']),

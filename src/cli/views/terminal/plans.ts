@@ -7,6 +7,7 @@ import {
   replicasOf,
   type Topology,
 } from '../../../cluster/topology.ts';
+import { byteCount } from '../../../core/byte-count.ts';
 import {
   type CreatePlan,
   describeStep,
@@ -19,7 +20,6 @@ import {
 } from '../../../plan/plan.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import type { Session } from '../../session.ts';
-import { byteCount } from '../progress-text.ts';
 import { columns } from './columns.ts';
 import { capital, counted, paragraph, shortRanges } from './text.ts';
 

@@ -1,9 +1,11 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
+
+import { byteCount } from '../../../core/byte-count.ts';
 import type { TribEvent } from '../../../execute/events.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
-import { byteCount, ProgressText } from '../progress-text.ts';
+import { ProgressText } from '../progress-text.ts';
 import { duration } from './text.ts';
 
 const barWidth = 20;

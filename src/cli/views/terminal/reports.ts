@@ -1,9 +1,10 @@
 /** Shows notes, replies, files and differences on a terminal. */
+
+import { byteCount } from '../../../core/byte-count.ts';
 import { escapeControls } from '../../../core/escape.ts';
 import type { TribEvent } from '../../../execute/events.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
-import { byteCount } from '../progress-text.ts';
 import { counted, paragraph } from './text.ts';
 
 export function reportLines(event: TribEvent, session: Session): string[] {

@@ -2,8 +2,15 @@
  * Executes a plan: steps in order, neighbouring steps of one kind concurrently, with an event at the start and end of
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { TribError } from '../core/errors.ts';
+import { channel } from '../execute/channel.ts';
+import { Interrupted, type StepContext } from '../execute/context.ts';
+import type { TribEvent } from '../execute/events.ts';
+import { KeysDiffer } from '../execute/keys-differ.ts';
+import { sideBySide } from '../execute/side-by-side.ts';
+import { TemporarySettings } from '../execute/temporary-settings.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { GatherKeys, MoveSlots, Plan, Step } from '../plan/plan.ts';
 import { activateMasters } from '../steps/activate-masters/run.ts';
@@ -11,7 +18,7 @@ import { assignSlots } from '../steps/assign-slots/run.ts';
 import { cancelMigration } from '../steps/cancel-migration/run.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
-import { copyFunctions } from '../steps/copy-functions/run.ts';
+import { copyFunctions, copyLibraries } from '../steps/copy-functions/run.ts';
 import { failover, takeOver } from '../steps/failover/run.ts';
 import { forget } from '../steps/forget/run.ts';
 import { gatherKeys } from '../steps/gather-keys/run.ts';
@@ -35,13 +42,7 @@ import { setNodeTimeout } from '../steps/set-node-timeout/run.ts';
 import { waitReplicaSync } from '../steps/wait-replica-sync/run.ts';
 import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
-import { channel } from './channel.ts';
-import { Interrupted, type StepContext } from './context.ts';
-import type { TribEvent } from './events.ts';
-import { KeysDiffer } from './keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
-import { sideBySide } from './side-by-side.ts';
-import { TemporarySettings } from './temporary-settings.ts';
 
 type Outcome = 'done' | 'already';
 
@@ -208,6 +209,7 @@ const runners: {
   'wait-serving': waitServing,
   'cancel-migration': cancelMigration,
   'copy-functions': copyFunctions,
+  'copy-libraries': copyLibraries,
   failover,
   'take-over': takeOver,
   forget,

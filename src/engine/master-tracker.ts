@@ -7,14 +7,14 @@ import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { askOwnLine, isMaster } from '../execute/cluster-nodes.ts';
+import type { StepContext } from '../execute/context.ts';
+import { surveyAfterElections } from '../execute/elections.ts';
+import type { TribEvent } from '../execute/events.ts';
+import { survey } from '../execute/survey.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Step } from '../plan/plan.ts';
 import { mastersIn } from '../steps/kinds.ts';
-import { askOwnLine, isMaster } from './cluster-nodes.ts';
-import type { StepContext } from './context.ts';
-import { surveyAfterElections } from './elections.ts';
-import type { TribEvent } from './events.ts';
-import { survey } from './survey.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;

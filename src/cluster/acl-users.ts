@@ -1,0 +1,43 @@
+/** Compares the ACL users of servers. Pure. Rules contain hashes of passwords, so only names may be shown. */
+
+/** The rules of each user by name, as ACL LIST reports them. */
+export type Users = ReadonlyMap<string, readonly string[]>;
+
+/** Parses the lines of ACL LIST: "user NAME RULE...". */
+export function parseUsers(lines: readonly string[]): Users {
+  return new Map(lines.map((line) => line.split(' ')).map(([, name = '', ...rules]) => [name, rules]));
+}
+
+/** True if the user may run every command on every key. */
+export function isUnrestricted(rules: readonly string[]): boolean {
+  return rules.includes('+@all') && rules.includes('~*') && !rules.some((rule) => rule.startsWith('-'));
+}
+
+/**
+ * Names the enabled users of `wanted` that `found` lacks or defines otherwise. Each version words the same permissions
+ * for commands and channels in its own way, so those are compared only if `isSameVersion`.
+ */
+export function compareUsers(
+  wanted: Users,
+  found: Users,
+  isSameVersion: boolean,
+): { readonly missing: string[]; readonly different: string[] } {
+  const compared = isSameVersion ? /^(?!.*sanitize-payload$)/ : /^(?:on$|off$|nopass$|[#~%])/;
+  const textOf = (rules: readonly string[] = []): string =>
+    rules
+      .filter((rule) => compared.test(rule))
+      .sort()
+      .join(' ');
+  const names = [...wanted].flatMap(([name, rules]) => (rules.includes('on') ? [name] : []));
+  return {
+    missing: names.filter((name) => !found.has(name)),
+    different: names.filter(
+      (name) => found.has(name) && textOf(wanted.get(name)) !== textOf(found.get(name)),
+    ),
+  };
+}
+
+/** "ACL user shop", "ACL users shop, stats" */
+export function nameUsers(names: readonly string[]): string {
+  return `ACL user${names.length === 1 ? '' : 's'} ${names.join(', ')}`;
+}

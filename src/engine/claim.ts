@@ -1,0 +1,144 @@
+/**
+ * Lets at most one of two conflicting runs proceed, on whichever machines they are. Each announces itself first and
+ * looks for others afterwards, so at least one of them sees the other.
+ *
+ * A run announces itself by the name of a connection to each node that it changes, and as a job on a Pub/Sub channel.
+ * Either is enough, since ACL rules often deny one of them. Neither writes a key, and both end with the process.
+ */
+import type { Reply } from '../client/command.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { type ClusterNode, nameOfNode, type Topology } from '../cluster/topology.ts';
+import { delay, type Timer } from '../core/clock.ts';
+import { TribError } from '../core/errors.ts';
+import { jobsChannel } from '../execute/jobs/messages.ts';
+import { jobsRunning, otherSlotJobs } from '../execute/jobs/refuse-beside-jobs.ts';
+import type { Tools } from '../execute/options.ts';
+import type { Plan, Step } from '../plan/plan.ts';
+import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { parseClients } from '../protocol/text/client-list.ts';
+import { kindOf } from '../steps/kinds.ts';
+
+/** Servers close idle connections after their `timeout`, which is at least a second. */
+const renewEveryMs = 500;
+/** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
+const precedenceMs = 500;
+const lookEveryMs = 25;
+const replyTimeoutMs = 2000;
+
+interface Rival {
+  readonly jobId: string;
+  readonly refusal: TribError;
+}
+
+export class Claim {
+  readonly #plan: Plan;
+  readonly #topology: Topology;
+  readonly #tools: Tools;
+  readonly #pool: ClientPool;
+  readonly #nodes: readonly ClusterNode[];
+  #renewal: Timer | undefined;
+  /** A node has listed this run among its clients. */
+  #isListed = false;
+
+  constructor(plan: Plan, topology: Topology, tools: Tools) {
+    this.#plan = plan;
+    this.#topology = topology;
+    this.#tools = tools;
+    this.#pool = tools.pool.impatient();
+    const ids = new Set(plan.steps.flatMap((step) => changedBy(step, topology)));
+    this.#nodes = topology.nodes.filter(({ id, view }) => ids.has(id) && view !== undefined);
+  }
+
+  /** Lets other runs find this one until `release`. */
+  async announce(): Promise<void> {
+    const command = ['CLIENT', 'SETNAME', `trib:${this.#plan.operation}:${this.#tools.jobId}`];
+    const setNames = (): Promise<unknown> => Promise.all(this.#nodes.map((node) => this.#ask(node, command)));
+    this.#renewal = this.#tools.clock.every(renewEveryMs, setNames);
+    await Promise.all([setNames(), this.#tools.job.announce(this.#topology)]);
+  }
+
+  /** Throws a TribError ("unsafe") if another run conflicts. Returns false if the user may not look for others. */
+  async refuseRivals(): Promise<boolean> {
+    const [first] = this.#nodes;
+    if (first === undefined) return true;
+    const { clock, jobId } = this.#tools;
+    const deadlineMs = clock.monotonicMs() + precedenceMs;
+    for (let rivals = await this.#rivals(); rivals[0] !== undefined; rivals = await this.#rivals()) {
+      if (rivals.some((rival) => rival.jobId < jobId) || clock.monotonicMs() > deadlineMs)
+        throw rivals[0].refusal;
+      await delay(clock, lookEveryMs);
+    }
+    if (this.#isListed) return true;
+    const listeners = await this.#ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
+    return Array.isArray(listeners) && Number(listeners[1]) > 0;
+  }
+
+  release(): void {
+    this.#renewal?.cancel();
+    this.#pool.close();
+  }
+
+  async #rivals(): Promise<Rival[]> {
+    const [jobs, named] = await Promise.all([
+      otherSlotJobs(this.#tools, this.#topology),
+      Promise.all(this.#nodes.map((node) => this.#claimsOn(node))).then((claims) => claims.flat()),
+    ]);
+    const own = slotsOfPlan(this.#plan);
+    const conflicting = jobs.filter(({ job, slots }) =>
+      // A repair leaves out the slots of running jobs, and may share their nodes.
+      this.#plan.operation === 'fix'
+        ? [...SlotSet.fromRanges(slots)].some((slot) => own.has(slot))
+        : own.size > 0 || named.some(({ jobId }) => jobId === job.id),
+    );
+    const nowMs = this.#tools.clock.nowMs();
+    return [
+      ...conflicting.map(({ job }) => ({
+        jobId: job.id,
+        refusal: jobsRunning(conflicting, this.#topology, nowMs),
+      })),
+      ...named.filter(({ jobId }) => jobs.every(({ job }) => job.id !== jobId)),
+    ];
+  }
+
+  async #claimsOn(node: ClusterNode): Promise<Rival[]> {
+    const list = await this.#ask(node, ['CLIENT', 'LIST']);
+    return parseClients(String(list)).flatMap(({ id, name, address }) => {
+      const [, operation, jobId] = /^trib:([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
+      if (jobId === this.#tools.jobId) this.#isListed = true;
+      if (jobId === undefined || jobId === this.#tools.jobId) return [];
+      const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfNode(node)}.`;
+      const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
+      return [{ jobId, refusal: new TribError('unsafe', message, { hint }) }];
+    });
+  }
+
+  /** Null if the node refuses or does not answer. */
+  #ask({ address }: ClusterNode, command: readonly string[]): Promise<Reply> {
+    return this.#pool
+      .at(address)
+      .call(command, { timeoutMs: replyTimeoutMs })
+      .catch(() => null);
+  }
+}
+
+/** IDs of the nodes whose slots or membership a step changes. Failovers conflict with nothing: plans follow them. */
+function changedBy(step: Step, topology: Topology): string[] {
+  if ('slots' in step)
+    return kindOf(step)
+      .needs(step, topology)
+      .map(({ id }) => id);
+  switch (step.kind) {
+    case 'forget':
+      return [step.id];
+    case 'take-over':
+      return [step.node.id, step.master.id];
+    case 'join':
+    case 'replicate':
+    case 'release':
+    case 'reset':
+      return [step.node.id];
+    default:
+      return [];
+  }
+}

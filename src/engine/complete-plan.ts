@@ -1,0 +1,35 @@
+/** Adds what planners leave to the engine: accepted risks, protective steps, and records for resuming the plan. */
+import type { Topology } from '../cluster/topology.ts';
+import type { Tools } from '../execute/options.ts';
+import { newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import type { Plan, SafetyOptions } from '../plan/plan.ts';
+import { withShards } from '../plan/shards.ts';
+import { nodesToHold } from '../steps/replica-failover/run.ts';
+import { withLibraries } from './preflight/applications.ts';
+import type { Facts } from './preflight/facts.ts';
+import type { Inspector } from './preflight/inspector.ts';
+import { withCaches } from './preflight/room.ts';
+
+/** Returns the complete plan with the facts about it. */
+export async function completePlan(
+  given: Plan,
+  topology: Topology,
+  inspector: Inspector,
+  tools: Tools,
+  { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs }: SafetyOptions,
+): Promise<Facts> {
+  const options = {
+    ...given.options,
+    ...(allowEviction === true && { allowEviction }),
+    ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
+    ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),
+  };
+  // A resumed plan copies the libraries that are missing now.
+  const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');
+  const followers = await nodesToHold(newFollowers(given, topology), tools);
+  const held = withShards(withHeldFollowers({ ...given, options, steps }, followers), topology);
+  const facts = await inspector.inspect(held, topology);
+  const plan = withCaches(withLibraries(facts), facts);
+  // Additional steps need additional permissions.
+  return plan.steps.length === held.steps.length ? { ...facts, plan } : inspector.inspect(plan, topology);
+}

@@ -1,0 +1,90 @@
+/** Checks that applications find their functions and ACL users where their keys go. Pure. */
+import { compareUsers, nameUsers } from '../../cluster/acl-users.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import { type Plan, refTo, type Step } from '../../plan/plan.ts';
+import { brandedVersion } from '../../protocol/text/server-replies.ts';
+import { type Facts, type Flow, forEach, type Objection, type Rule, type Server } from './facts.ts';
+
+type ServerFlow = Flow & { readonly source: Server };
+
+function hasSource(flow: Flow): flow is ServerFlow {
+  return flow.source !== undefined;
+}
+
+/** Replicas get their functions from their master, and a restore loads those of its files. */
+function flowsWithoutFunctions({ flows }: Facts): ServerFlow[] {
+  return flows
+    .filter(hasSource)
+    .filter(({ step }) => step.kind === 'move-slots' || step.kind === 'import-keys');
+}
+
+/** The plan with steps that copy missing libraries before the first key moves. */
+export function withLibraries(facts: Facts): Plan {
+  const { plan, topology } = facts;
+  const planned = new Set<string>();
+  const copies = flowsWithoutFunctions(facts).flatMap(({ source, target, way }): Step[] => {
+    const [wanted, present, node] = [source.libraries, target.libraries, nodeById(topology, target.id)];
+    if (typeof wanted === 'string' || typeof present === 'string' || node === undefined) return [];
+    const libraries = [...wanted.keys()].filter(
+      (name) => !present.has(name) && !planned.has(target.id + name),
+    );
+    for (const name of libraries) planned.add(target.id + name);
+    if (libraries.length === 0) return [];
+    const isExternal = way === 'import';
+    return [{ kind: 'copy-libraries', source: source.address, isExternal, target: refTo(node), libraries }];
+  });
+  if (copies.length === 0) return plan;
+  const first = plan.steps.findIndex(({ kind }) => kind === 'move-slots' || kind === 'import-keys');
+  // The step that bars replicas from elections must stay next to the moves (inPieces).
+  const at = plan.steps[first - 1]?.kind === 'replica-failover' ? first - 1 : first;
+  return { ...plan, steps: plan.steps.toSpliced(at, 0, ...copies) };
+}
+
+export const functionsRule: Rule = {
+  name: 'functions',
+  holds: 'The targets have the function libraries of the sources, or the plan copies them.',
+  judge: (facts) => forEach(flowsWithoutFunctions(facts), judgeFunctions),
+};
+
+function judgeFunctions({ source, target }: ServerFlow): Objection[] {
+  const [wanted, present] = [source.libraries, target.libraries];
+  if (wanted === 'unknown') return [unknown('function libraries', source, 'FUNCTION LIST')];
+  if (wanted === 'unsupported' || wanted.size === 0) return [];
+  if (present === 'unknown') return [unknown('function libraries', target, 'FUNCTION LIST')];
+  return [...wanted].flatMap(([name, code]): Objection[] => {
+    if (present === 'unsupported')
+      return [{ outcome: 'warning', message: `${target.name} is too old for the function library ${name}.` }];
+    if ((present.get(name) ?? code) === code) return [];
+    const message = `The function library ${name} differs between ${source.name} and ${target.name}.`;
+    return [{ outcome: 'warning', message, remedy: 'Load the right one with FUNCTION LOAD REPLACE.' }];
+  });
+}
+
+export const usersRule: Rule = {
+  name: 'users',
+  holds: 'The targets have the ACL users of the sources.',
+  judge: ({ flows }) => forEach(flows.filter(hasSource), judgeUsers),
+};
+
+function judgeUsers({ source, target, way }: ServerFlow): Objection[] {
+  if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
+  if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
+  const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
+  const { missing, different } = compareUsers(source.users, target.users, isSameVersion);
+  const messages = [
+    ...(missing.length > 0 ? [`${target.name} lacks the ${nameUsers(missing)} of ${source.name}.`] : []),
+    // Another system is expected to have other passwords.
+    ...(different.length > 0 && way !== 'import'
+      ? [`${source.name} and ${target.name} have different rules for the ${nameUsers(different)}.`]
+      : []),
+  ];
+  const remedy = `Applications may be refused on ${target.name} until you run ACL SETUSER there.`;
+  return messages.map((message) => ({ outcome: 'warning', message, remedy }));
+}
+
+function unknown(what: string, { name }: Server, command: string): Objection {
+  return {
+    outcome: 'unknown',
+    message: `The ${what} of ${name} are unknown, because it refuses ${command}.`,
+  };
+}

@@ -1,0 +1,38 @@
+/** Queries what the preflight needs to know about one server. Only reads. */
+import { type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { parseUsers } from '../../cluster/acl-users.ts';
+import { writeSettings } from '../../cluster/refused-writes.ts';
+import { askSettings } from '../../execute/ask-settings.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
+import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { librariesIn } from '../../steps/copy-functions/run.ts';
+import type { Server } from './facts.ts';
+
+/** Throws a TribError if the server does not answer. */
+export async function askServer(client: NodeClient, id: string): Promise<Server> {
+  const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
+  const [[text, stats, users, functions], settings] = await Promise.all([
+    client.pipeline(questions, { repeatable: true }),
+    askSettings(client, [...writeSettings, ...requestLimitSettings]),
+  ]);
+  const info = parseInfo(`${text}\n${stats}`);
+  const { major } = versionOf(info);
+  const { host, port } = client.address;
+  return {
+    id,
+    address: { host, port },
+    name: formatAddress(client.address),
+    info,
+    settings,
+    users: Array.isArray(users) ? parseUsers(users.map(String)) : major < 6 ? new Map() : undefined,
+    libraries: librariesOf(functions, major),
+  };
+}
+
+function librariesOf(reply: Reply | undefined, major: number): Server['libraries'] {
+  if (!(reply instanceof ReplyError)) return librariesIn(reply);
+  return major < 7 ? 'unsupported' : 'unknown';
+}

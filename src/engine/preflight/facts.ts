@@ -1,0 +1,103 @@
+/** Defines the facts that the rules of the preflight judge, and the form of a rule. */
+import type { Users } from '../../cluster/acl-users.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import type { OperationOptions } from '../../execute/options.ts';
+import type { Plan, Step } from '../../plan/plan.ts';
+import type { RuleResult } from '../../plan/reports.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+
+export interface Facts {
+  readonly plan: Plan;
+  readonly topology: Topology;
+  readonly options: OperationOptions;
+  readonly flows: readonly Flow[];
+  readonly denials: readonly Denial[];
+}
+
+/** A server that sends or receives keys. */
+export interface Server {
+  /** "" for the source of an import. */
+  readonly id: string;
+  readonly address: Address;
+  /** "127.0.0.1:7000" */
+  readonly name: string;
+  /** Includes the statistics of commands. */
+  readonly info: InfoFields;
+  /** Undefined if CONFIG is denied. */
+  readonly settings: ReadonlyMap<string, string> | undefined;
+  /** Undefined if ACL LIST is denied. */
+  readonly users: Users | undefined;
+  /** The code of each function library by name. */
+  readonly libraries: ReadonlyMap<string, string> | 'unsupported' | 'unknown';
+}
+
+/**
+ * How a node comes to hold keys. "migrate" and "atomic": with their slots. "replicate": it becomes a replica.
+ * "take-over": it becomes a replica, then the master. "promote": it is a replica and becomes the master.
+ */
+export type Way = 'migrate' | 'atomic' | 'import' | 'restore' | 'replicate' | 'take-over' | 'promote';
+
+/** Keys that one step gives to one node. */
+export interface Route {
+  readonly step: Step;
+  readonly way: Way;
+  /** Undefined for files, and for a master that does not answer. */
+  readonly source: Server | undefined;
+  readonly target: Server;
+}
+
+export interface Load {
+  readonly keys: number;
+  /** Estimated growth of the target's memory; undefined if it was not estimated. */
+  readonly bytes: number | undefined;
+  /** True if the source refuses MEMORY USAGE, so that `bytes` rests on the average size of its keys. */
+  readonly hidesSizes?: boolean;
+  /** Keys that may be too large for one command to the target. */
+  readonly largeKeys: readonly LargeKey[];
+  /** Some of the keys. */
+  readonly sample: readonly Buffer[];
+}
+
+export interface LargeKey {
+  readonly key: Buffer;
+  readonly bytes: number;
+  /** False if `bytes` is the size in memory, because the key is too large to serialize it for a test. */
+  readonly isPayload: boolean;
+}
+
+export type Flow = Route & Load;
+
+/** A command that the plan needs and a server refuses. */
+export interface Denial {
+  readonly node: string;
+  /** As in ACL rules: "cluster|setslot". */
+  readonly command: string;
+  /** "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried. */
+  readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'no reply';
+}
+
+export type Objection = Omit<RuleResult, 'rule'>;
+
+export interface Rule {
+  readonly name: string;
+  /** What holds if the rule has no objection. */
+  readonly holds: string;
+  /** Code of the error after a refusal; default "unsafe". */
+  readonly code?: 'auth';
+  /** Pure. Undefined if the rule does not concern the plan. */
+  judge(facts: Facts): readonly Objection[] | undefined;
+}
+
+/** True if the target is a master that the step writes keys to. */
+export function isWritten({ way }: Route): boolean {
+  return way === 'migrate' || way === 'atomic' || way === 'import' || way === 'restore';
+}
+
+/** Applies a judgement to each item; undefined if there is none. */
+export function forEach<T>(
+  items: readonly T[],
+  judge: (item: T) => readonly Objection[],
+): Objection[] | undefined {
+  return items.length === 0 ? undefined : items.flatMap(judge);
+}

@@ -1,0 +1,46 @@
+/** Checks that each key fits into one command to its target. Pure. */
+import { byteCount } from '../../core/byte-count.ts';
+import { escapeBytes } from '../../core/escape.ts';
+import { requestLimits } from '../../protocol/text/request-limit.ts';
+import { type Flow, forEach, isWritten, type Objection, type Rule } from './facts.ts';
+
+const maxKeysNamed = 10;
+
+export const largeKeysRule: Rule = {
+  name: 'large-keys',
+  holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
+  judge: ({ flows }) =>
+    forEach(
+      // An atomic migration sends a large collection in parts.
+      flows.filter((flow) => isWritten(flow) && flow.way !== 'atomic' && flow.keys > 0),
+      (flow) => [...unknownLimits(flow), ...oversized(flow).slice(0, maxKeysNamed)],
+    ),
+};
+
+function unknownLimits({ way, source, target }: Flow): Objection[] {
+  const unknown: string[] = [];
+  if (target.settings === undefined)
+    unknown.push(
+      `proto-max-bulk-len and client-query-buffer-limit of ${target.name} are unknown, because it refuses CONFIG GET.`,
+    );
+  const blocked = way === 'import' ? target : source;
+  if (blocked !== undefined && blocked.settings === undefined)
+    unknown.push(
+      `The node timeout of ${blocked.name} is unknown, because it refuses CONFIG GET. trib assumes 15 s; if it is shorter, a large key can cause a failover.`,
+    );
+  return unknown.map((message) => ({ outcome: 'unknown', message }));
+}
+
+function oversized({ target, largeKeys }: Flow): Objection[] {
+  return largeKeys
+    .toSorted((a, b) => b.bytes - a.bytes)
+    .flatMap(({ key, bytes, isPayload }) =>
+      requestLimits(target.settings)
+        .filter((limit) => bytes > limit.bytes)
+        .map(({ setting, bytes: limit }) => ({
+          outcome: isPayload ? 'refused' : 'warning',
+          message: `The key "${escapeBytes(key)}" (${byteCount(bytes)}) ${isPayload ? 'exceeds' : 'may exceed'} ${setting} of ${target.name} (${byteCount(limit)}).`,
+          remedy: `Raise ${setting} on ${target.name} and its replicas.`,
+        })),
+    );
+}

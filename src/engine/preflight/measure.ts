@@ -1,0 +1,232 @@
+/** Estimates the memory that the keys of a step take on their targets, and finds very large keys. Only reads. */
+import type { NodeClient } from '../../client/node-client.ts';
+import { memoryOf } from '../../cluster/memory.ts';
+import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
+import { readItems } from '../../execute/backup/verify.ts';
+import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../execute/key-samples.ts';
+import type { ImportKeys, RestoreFiles, Step } from '../../plan/plan.ts';
+import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
+import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
+import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
+import { databasesOfStep } from '../../steps/import-keys/plan.ts';
+import type { LargeKey, Load, Route, Server } from './facts.ts';
+import { tableBytesOfKey } from './key-overhead.ts';
+
+/** Number of keys whose size is queried for a whole plan; beyond it they are a sample. */
+const measuredKeys = { rough: 100, fair: 5000, full: 200_000 };
+type Effort = keyof typeof measuredKeys;
+
+/** Serializing a larger key only to learn its size would block its server for too long. */
+const maxDumpedBytes = 64_000_000;
+
+export interface Scope {
+  readonly topology: Topology;
+  readonly effort: Effort;
+  /** Number of steps that share the effort. */
+  readonly steps: number;
+  readonly nowMs: number;
+  readonly connect: (server: Server) => NodeClient;
+}
+
+/** Measuring takes time, so it is thorough only if the result can decide something, or in a dry run. */
+export function effortFor(routes: readonly Route[], all: readonly Route[], isDry: boolean): Effort {
+  const dataOf = ({ source }: Route): number =>
+    source === undefined ? Number.POSITIVE_INFINITY : memoryOf(source.info).dataBytes;
+  const mayOverflow = ({ target }: Route): boolean => {
+    const { usedBytes, limitBytes } = memoryOf(target.info);
+    const incoming = all.filter((route) => route.target === target);
+    return incoming.reduce((sum, route) => sum + dataOf(route), usedBytes) > limitBytes;
+  };
+  const mayHaveLargeKey = (route: Route): boolean => {
+    const { step, source, target } = route;
+    const limit = maxPayloadBytes(target.settings);
+    if (step.kind === 'restore-files') return step.files.some(({ bytes }) => bytes > limit);
+    // A sample would hardly contain it.
+    return source !== undefined && dataOf(route) > limit && infoKeyCount(source.info) <= measuredKeys.full;
+  };
+  if (isDry || routes.some(mayOverflow) || routes.some(mayHaveLargeKey)) return 'full';
+  return routes.some(({ target }) => Number.isFinite(memoryOf(target.info).limitBytes)) ? 'fair' : 'rough';
+}
+
+const noLoad: Load = { keys: 0, bytes: 0, largeKeys: [], sample: [] };
+
+/** The load of each route of a step. Throws a TribError. */
+export async function measure(step: Step, routes: readonly Route[], scope: Scope): Promise<Load[]> {
+  if (step.kind === 'restore-files') return measureFiles(step, routes, scope);
+  const { way, source, target } = routes[0] as Route;
+  if (source === undefined || way === 'promote') return [noLoad];
+  if (step.kind === 'import-keys') return measureImport(step, source, routes, scope);
+  if (!('slots' in step)) {
+    // A synchronization replaces the data of the target.
+    const bytes = memoryOf(source.info).dataBytes - memoryOf(target.info).dataBytes;
+    return [{ ...noLoad, keys: infoKeyCount(source.info), bytes }];
+  }
+  const slots = [...SlotSet.fromRanges(step.slots)];
+  const samples = await Promise.all(
+    infoDatabases(source.info).map(({ database }) =>
+      sampleSlots(scope.connect(source), database, slots, budgetOf(scope)),
+    ),
+  );
+  return [await weigh(samples, source, target, scope)];
+}
+
+function budgetOf({ effort, steps }: Scope): number {
+  return Math.max(measuredKeys.rough, Math.ceil(measuredKeys[effort] / steps));
+}
+
+async function measureImport(
+  step: ImportKeys,
+  source: Server,
+  routes: readonly Route[],
+  scope: Scope,
+): Promise<Load[]> {
+  const samples = await Promise.all(
+    infoDatabases(source.info)
+      .filter(({ database }) => databasesOfStep(step).includes(database))
+      .map((counted) => sampleDatabase(scope.connect(source), counted, budgetOf(scope))),
+  );
+  const owners = slotOwners(scope.topology);
+  return Promise.all(
+    routes.map(({ target }) => {
+      const own = samples.map(({ database, keys, count }) => {
+        const owned = keys.filter((key) => owners[keySlot(key.latin1Slice())]?.id === target.id);
+        return {
+          database,
+          keys: owned,
+          count: Math.round((count * owned.length) / Math.max(1, keys.length)),
+        };
+      });
+      return weigh(own, source, target, scope);
+    }),
+  );
+}
+
+async function weigh(
+  samples: readonly KeySample[],
+  source: Server,
+  target: Server,
+  scope: Scope,
+): Promise<Load> {
+  const { dataBytes } = memoryOf(source.info);
+  const averageBytes = dataBytes / Math.max(1, infoKeyCount(source.info));
+  const tableBytes = tableBytesOfKey(source.info, target.info);
+  const load = { keys: 0, bytes: 0, hidesSizes: false, largeKeys: [] as LargeKey[], sample: [] as Buffer[] };
+  for (const { database, keys, count } of samples) {
+    const client = scope.connect(source).in(database);
+    const sizes = await askSizes(client, keys, source.id !== '');
+    const known = sizes.filter((size) => size !== undefined);
+    // A repeated import finds keys that are there already.
+    const present = source.id === '' ? await presentSizes(target, database, keys, scope) : [];
+    const grown = sizes.map((size = 0, index) => (size === 0 ? 0 : size - (present[index] || -tableBytes)));
+    const scaled = (grown.reduce((sum, bytes) => sum + bytes, 0) * count) / known.length;
+    if (known.length === count) load.bytes += scaled || 0;
+    else if (known.length === 0 || scope.effort === 'rough') load.bytes += averageBytes * count;
+    // One large key in a sample must not count many times.
+    else load.bytes += Math.min(scaled, dataBytes + tableBytes * count);
+    load.keys += count;
+    load.hidesSizes ||= keys.length > 0 && known.length === 0;
+    load.sample.push(...spread(keys));
+    load.largeKeys.push(...(await largeAmong(client, keys, sizes, maxPayloadBytes(target.settings))));
+  }
+  return load;
+}
+
+async function largeAmong(
+  client: NodeClient,
+  keys: readonly Buffer[],
+  sizes: readonly (number | undefined)[],
+  limit: number,
+): Promise<LargeKey[]> {
+  const large: LargeKey[] = [];
+  for (const [index, key] of keys.entries()) {
+    const bytes = sizes[index] ?? 0;
+    if (bytes <= limit) continue;
+    const [payload] =
+      bytes > maxDumpedBytes ? [] : await client.pipeline([['DUMP', key]], { repeatable: true });
+    const isPayload = Buffer.isBuffer(payload);
+    large.push({ key, bytes: isPayload ? payload.length : bytes, isPayload });
+  }
+  return large;
+}
+
+async function presentSizes(
+  target: Server,
+  database: number,
+  keys: readonly Buffer[],
+  { connect, effort }: Scope,
+): Promise<(number | undefined)[]> {
+  const hasKeys = infoDatabases(target.info).some((other) => other.database === database);
+  return hasKeys && effort !== 'rough' ? askSizes(connect(target).in(database), keys, false) : [];
+}
+
+function spread(keys: readonly Buffer[]): Buffer[] {
+  const stride = Math.ceil(keys.length / measuredKeys.rough);
+  return keys.filter((_, index) => index % stride === 0);
+}
+
+/** Reads the files only if the effort is full. */
+async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope: Scope): Promise<Load[]> {
+  if (scope.effort !== 'full') {
+    const keys = step.files.reduce((sum, file) => sum + file.keys, 0);
+    return routes.map(({ target }) => {
+      const share = (nodeById(scope.topology, target.id)?.slotCount ?? 0) / SLOT_COUNT;
+      return { ...noLoad, keys: Math.ceil(keys * share), bytes: undefined };
+    });
+  }
+  const owners = slotOwners(scope.topology);
+  const loads = routes.map(({ target }) => ({
+    target,
+    limit: maxPayloadBytes(target.settings),
+    keys: 0,
+    bytes: 0,
+    largeKeys: [] as LargeKey[],
+    sample: [] as Buffer[],
+    unweighed: [] as { readonly db: number; readonly key: Buffer; readonly bytes: number }[],
+  }));
+  const byId = new Map(loads.map((load) => [load.target.id, load]));
+  for (const { file } of step.files) {
+    for await (const items of readItems(file)) {
+      for (const item of items) {
+        if (item.kind !== 'key' || (item.key.db !== 0 && step.allDatabases !== true)) continue;
+        const { db, object, expireAtMs } = item.key;
+        const load = byId.get(owners[keySlot(item.key.key)]?.id ?? '');
+        if (load === undefined || (expireAtMs !== -1 && expireAtMs <= scope.nowMs)) continue;
+        const key = Buffer.from(item.key.key, 'latin1');
+        if (load.keys++ < measuredKeys.rough) load.sample.push(key);
+        if (object.body.length > load.limit)
+          load.largeKeys.push({ key, bytes: object.body.length, isPayload: true });
+        load.unweighed.push({ db, key, bytes: estimateKeyBytes(item.key, load.target.info) });
+      }
+      // A resumed restore finds keys that are there already.
+      for (const load of loads) load.bytes += await growthBy(load.unweighed.splice(0), load.target, scope);
+    }
+  }
+  return loads.map(({ keys, bytes, largeKeys, sample }) => ({ keys, bytes, largeKeys, sample }));
+}
+
+/** An estimate may exceed MEMORY USAGE of the same value by this factor. */
+const sameSizeFactor = 2;
+
+async function growthBy(
+  entries: readonly { readonly db: number; readonly key: Buffer; readonly bytes: number }[],
+  target: Server,
+  scope: Scope,
+): Promise<number> {
+  let growth = 0;
+  for (const database of new Set(entries.map(({ db }) => db))) {
+    const own = entries.filter(({ db }) => db === database);
+    const present = await presentSizes(
+      target,
+      database,
+      own.map(({ key }) => key),
+      scope,
+    );
+    for (const [index, { bytes }] of own.entries()) {
+      const presentBytes = present[index] ?? 0;
+      if (bytes > presentBytes * sameSizeFactor) growth += bytes - presentBytes;
+    }
+  }
+  return growth;
+}

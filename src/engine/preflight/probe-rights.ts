@@ -1,0 +1,101 @@
+/**
+ * Finds the commands that a server denies, without running any: a server checks permissions before it looks at the
+ * arguments, so each command is sent with invalid ones. ACL DRYRUN would itself need a permission, and Redis 7.0.
+ */
+import { type Command, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { isUnrestricted, parseUsers } from '../../cluster/acl-users.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isAccessDenied, isUnknownCommand } from '../../protocol/text/server-replies.ts';
+import type { Denial } from './facts.ts';
+
+const replyTimeoutMs = 2000;
+const invalid = 'trib-probe';
+/** Number of arguments that passes the check of the arity, which comes first; default 1. */
+const argumentCounts: Readonly<Record<string, number>> = {
+  'cluster|setslot': 2,
+  'cluster|getkeysinslot': 2,
+  'cluster|meet': 2,
+  'cluster|migration': 2,
+  'cluster|migrateslots': 2,
+  'cluster|getslotmigrations': 0,
+  'cluster|bumpepoch': 0,
+  'config|set': 2,
+  exec: 0,
+};
+/** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */
+const queued = ['multi', 'cluster|bumpepoch'];
+
+function probeOf(command: string, key: string | Buffer = invalid): Command {
+  if (command === 'migrate') return ['MIGRATE', invalid, 0, key, invalid, invalid];
+  if (command.startsWith('restore')) return [command, key, invalid, invalid];
+  return [...command.split('|'), ...Array(argumentCounts[command] ?? 1).fill(invalid)];
+}
+
+/** Uses up the connection of `client`. `keys`: a sample of those for which the commands are needed. */
+export async function probeRights(
+  client: NodeClient,
+  commands: readonly string[],
+  keys: readonly Buffer[],
+): Promise<Denial[]> {
+  const node = formatAddress(client.address);
+  try {
+    // A connection, unlike a client, never reconnects: that would execute what was meant to be queued.
+    const connection = await client.connect(replyTimeoutMs);
+    const send: Send = (sent) => connection.send(sent, replyTimeoutMs);
+    const user = client.acceptedCredentials?.username ?? 'default';
+    const reasons = await reasonsOf(send, user, commands, keys).finally(() => connection.close());
+    return [...reasons].flatMap(([command, why]) => (why === undefined ? [] : [{ node, command, why }]));
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    return commands.map((command) => ({ node, command, why: 'no reply' }));
+  }
+}
+
+type Send = (commands: readonly Command[]) => Promise<Reply[]>;
+type Reason = Denial['why'] | undefined;
+
+async function reasonsOf(
+  send: Send,
+  user: string,
+  commands: readonly string[],
+  keys: readonly Buffer[],
+): Promise<Map<string, Reason>> {
+  const reasons = new Map<string, Reason>();
+  // Probes count as failed calls in the server's statistics, so avoid them if the answer is plain.
+  if (await allowsAll(send, user, commands)) return reasons;
+  const direct = commands.filter((command) => !queued.includes(command));
+  const replies = await send(direct.map((command) => probeOf(command)));
+  for (const [index, command] of direct.entries()) {
+    const why = reasonIn(replies[index]);
+    const ofKeys = why === 'key' ? await send(keys.map((key) => probeOf(command, key))) : undefined;
+    reasons.set(command, ofKeys?.every((reply) => reasonIn(reply) === undefined) ? 'pattern' : why);
+  }
+  if (direct.length === commands.length) return reasons;
+  const [begun] = await send([['MULTI']]);
+  for (const command of commands.filter((each) => queued.includes(each))) {
+    if (command === 'multi') reasons.set(command, reasonIn(begun));
+    else if (String(begun) === 'OK') reasons.set(command, reasonIn((await send([probeOf(command)]))[0]));
+  }
+  return reasons;
+}
+
+/** True if the user is unrestricted and no command is renamed. The survey has already used CLUSTER. */
+async function allowsAll(send: Send, user: string, commands: readonly string[]): Promise<boolean> {
+  const names = commands.map((command) => command.replace(/\|.*/, '')).filter((name) => name !== 'cluster');
+  const [users, known] = await send([
+    ['ACL', 'LIST'],
+    ['COMMAND', 'INFO', 'ping', ...names],
+  ]);
+  if (!Array.isArray(users) || !Array.isArray(known) || known.includes(null)) return false;
+  return isUnrestricted(parseUsers(users.map(String)).get(user) ?? []);
+}
+
+function reasonIn(reply: Reply | undefined): Reason {
+  if (!(reply instanceof ReplyError)) return undefined;
+  const { message } = reply;
+  if (isAccessDenied(message)) return /permissions to access/.test(message) ? 'key' : 'command';
+  // Redis 6 reports invalid arguments as an unknown subcommand, and only whole commands can be renamed.
+  return isUnknownCommand(message) && !/subcommand/i.test(message) ? 'disabled' : undefined;
+}

@@ -1,0 +1,116 @@
+/** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
+import { isFullCache, memoryOf } from '../../cluster/memory.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import { byteCount } from '../../core/byte-count.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { MemoryEstimate } from '../../plan/reports.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import {
+  type Facts,
+  type Flow,
+  forEach,
+  isWritten,
+  type Objection,
+  type Rule,
+  type Server,
+} from './facts.ts';
+
+export const roomRule: Rule = {
+  name: 'room',
+  holds: 'The keys fit under maxmemory.',
+  judge: (facts) => forEach([...byTarget(facts)], ([target, flows]) => judgeRoom(target, flows, facts)),
+};
+
+export function estimateMemory(facts: Facts): MemoryEstimate[] {
+  return [...byTarget(facts)].map(([{ name, info }, flows]) => {
+    const { usedBytes, limitBytes } = memoryOf(info);
+    return {
+      node: name,
+      usedBytes,
+      estimatedBytes: flows.some(({ bytes }) => bytes === undefined) ? null : usedBytes + growthOf(flows),
+      limitBytes: Number.isFinite(limitBytes) ? limitBytes : null,
+    };
+  });
+}
+
+/** Records which nodes of the plan are full caches, unless it has that record. */
+export function withCaches(plan: Plan, { flows }: Facts): Plan {
+  if (plan.cacheIds !== undefined || flows.length === 0) return plan;
+  const servers = new Set(flows.flatMap(({ source, target }) => [source ?? target, target]));
+  const caches = [...servers].filter(({ id, info }) => id !== '' && isFullCache(memoryOf(info)));
+  return { ...plan, cacheIds: caches.map(({ id }) => id) };
+}
+
+/** True if the node may evict keys during the plan. */
+export function mayEvict({ options, steps, cacheIds = [], shards = [] }: Plan, id: string): boolean {
+  if (options.allowEviction === true) return true;
+  // The source deletes what it sends, and it need not be a cache.
+  if (steps.some((step) => step.kind === 'import-keys' && !step.copy)) return false;
+  // A node that replaces a cache is a cache too.
+  const replaced = [
+    ...shards.filter(({ replicas }) => replicas.some((replica) => replica.id === id)),
+    ...steps.flatMap((step) => (step.kind === 'take-over' && step.node.id === id ? [step] : [])),
+  ];
+  return cacheIds.includes(id) || replaced.some(({ master }) => cacheIds.includes(master.id));
+}
+
+function byTarget({ flows }: Facts): Map<Server, Flow[]> {
+  const groups = new Map<Server, Flow[]>();
+  for (const flow of flows) groups.set(flow.target, [...(groups.get(flow.target) ?? []), flow]);
+  return groups;
+}
+
+/** Keys that the node gives away are not deducted, since they may leave after the others have arrived. */
+function growthOf(flows: readonly Flow[]): number {
+  return Math.round(flows.reduce((sum, { bytes = 0 }) => sum + bytes, 0));
+}
+
+function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Facts): Objection[] {
+  if (!info.has('maxmemory'))
+    return [
+      { outcome: 'unknown', message: `The memory limit of ${name} is unknown: INFO does not report it.` },
+    ];
+  const { usedBytes, limitBytes, policy, evicts } = memoryOf(info);
+  const neededBytes = usedBytes + growthOf(flows);
+  const addsNothing = flows.every((flow) => isWritten(flow) && flow.keys === 0);
+  if (addsNothing || !Number.isFinite(limitBytes)) return [];
+  if (neededBytes <= limitBytes) return flows.filter(({ hidesSizes }) => hidesSizes).map(roughEstimate);
+  const effect = `${evicts ? 'evict keys' : 'refuse writes'} (${policy})`;
+  const excess = `${name} needs about ${byteCount(neededBytes)}, but its maxmemory is ${byteCount(limitBytes)}`;
+  if (flows.every((flow) => changesNothing(flow, neededBytes)))
+    return [{ outcome: 'warning', message: `${excess}: as a master it will ${effect}.` }];
+  const { plan } = facts;
+  if (mayEvict(plan, id) && (evicts || plan.options.allowEviction === true)) {
+    const keys = flows.reduce((sum, flow) => sum + flow.keys, 0);
+    const share = Math.min(1, (neededBytes - limitBytes) / Math.max(1, growthOf(flows)));
+    const count =
+      evicts && keys > 0 ? `, about ${Math.ceil(keys * share)} if they are as large as the new ones` : '';
+    return [{ outcome: 'warning', message: `${excess}: it will ${effect}${count}.` }];
+  }
+  const canRollBack =
+    nodeById(facts.topology, id)?.importing.length && flows.some(({ step }) => step.kind === 'move-slots');
+  const remedy = [
+    `Raise maxmemory${flows.some(isWritten) ? ', or send fewer keys there' : ''}.`,
+    ...(evicts || !flows.some(isWritten) ? ['To proceed anyway, add --allow-eviction.'] : []),
+    ...(canRollBack
+      ? [`To undo the half-done moves: \`trib fix ${formatAddress(plan.seed)} --roll-back\`.`]
+      : []),
+  ].join(' ');
+  return [{ outcome: 'refused', message: `${excess}: it would ${effect}.`, remedy }];
+}
+
+/** Replicas ignore maxmemory, so that of a full master is somewhat above it. */
+const replicaExcess = 1.1;
+
+/** True if clients are no worse off after the step, although the target is above its limit. */
+function changesNothing({ way, source, target }: Flow, neededBytes: number): boolean {
+  if (way !== 'promote') return way === 'replicate';
+  const { limitBytes, evicts } = memoryOf(target.info);
+  if (source !== undefined) return limitBytes >= memoryOf(source.info).limitBytes;
+  return !evicts || neededBytes <= limitBytes * replicaExcess;
+}
+
+function roughEstimate({ source, target }: Flow): Objection {
+  const message = `The sizes of the keys are unknown, because ${source?.name} refuses MEMORY USAGE. They fit on ${target.name} if they are of average size.`;
+  return { outcome: 'unknown', message };
+}

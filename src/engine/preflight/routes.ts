@@ -1,0 +1,70 @@
+/** Lists the nodes to which the steps of a plan give keys, and where these come from. Pure. */
+import { mastersOf, nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { needsMigrate, type Plan, type Step } from '../../plan/plan.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
+import { migrationList } from '../../protocol/text/slot-migrations.ts';
+import { kindOf } from '../../steps/kinds.ts';
+import type { Way } from './facts.ts';
+
+/** `id` is "" for the source of an import. */
+export interface End {
+  readonly id: string;
+  readonly address: Address;
+}
+
+export interface PlannedRoute {
+  readonly step: Step;
+  readonly way: Way;
+  readonly source: End | undefined;
+  readonly target: End;
+}
+
+/** Leaves out the steps that are done. */
+export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
+  // The nodes of a new cluster are empty.
+  if (plan.operation === 'create') return [];
+  const moving = expectsAtomic(plan, topology) ? 'atomic' : 'migrate';
+  const masterOf = ({ id }: End): string | undefined => nodeById(topology, id)?.masterId;
+  return plan.steps.flatMap((step): PlannedRoute[] => {
+    const route = (way: Way, source: End | undefined, target: End): PlannedRoute[] => [
+      { step, way, source, target },
+    ];
+    if (kindOf(step).needs(step, topology).length === 0) return [];
+    switch (step.kind) {
+      case 'move-slots':
+        return route(moving, step.source, step.target);
+      case 'gather-keys':
+        return route('migrate', step.source, step.target);
+      case 'import-keys':
+        return slotHolders(topology).flatMap((node) =>
+          route('import', { id: '', address: step.source }, node),
+        );
+      case 'restore-files':
+        return slotHolders(topology).flatMap((node) => route('restore', undefined, node));
+      case 'take-over':
+        return route('take-over', step.master, step.node);
+      case 'replicate':
+        return masterOf(step.node) === step.master.id ? [] : route('replicate', step.master, step.node);
+      case 'failover':
+        return masterOf(step.replica) === undefined ? [] : route('promote', step.master, step.replica);
+      default:
+        return [];
+    }
+  });
+}
+
+/** Each move makes the final decision when it starts. */
+function expectsAtomic({ options }: Plan, topology: Topology): boolean {
+  if (options.engine !== 'auto') return options.engine === 'atomic';
+  const dialects = new Set(
+    mastersOf(topology).flatMap(({ view, migrating, importing }) => {
+      if (view === undefined) return [];
+      if (migrating.length + importing.length > 0) return ['none'];
+      if (view.isBundled) return ['valkey'];
+      const version = versionFrom(view);
+      return [migrationList(version) === undefined ? 'none' : version.brand];
+    }),
+  );
+  return !needsMigrate(options) && dialects.size === 1 && !dialects.has('none');
+}

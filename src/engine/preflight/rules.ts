@@ -1,0 +1,50 @@
+/** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
+import { TribError } from '../../core/errors.ts';
+import type { TribEvent } from '../../execute/events.ts';
+import type { RuleResult } from '../../plan/reports.ts';
+import { functionsRule, usersRule } from './applications.ts';
+import type { Facts, Rule } from './facts.ts';
+import { largeKeysRule } from './large-keys.ts';
+import { rightsRule } from './rights.ts';
+import { estimateMemory, roomRule } from './room.ts';
+import { replicasRule, writesRule } from './serving.ts';
+
+const rules: readonly Rule[] = [
+  rightsRule,
+  roomRule,
+  writesRule,
+  largeKeysRule,
+  functionsRule,
+  usersRule,
+  replicasRule,
+];
+
+/**
+ * Yields the results, unless they add nothing to the `approved` ones. Throws a TribError with all refusals and their
+ * remedies.
+ */
+export function* preflight(
+  facts: Facts,
+  approved?: readonly RuleResult[],
+): Generator<TribEvent, RuleResult[]> {
+  const results = rules.flatMap((rule) => resultsOf(rule, facts));
+  const isNew = ({ rule, outcome }: RuleResult): boolean =>
+    approved?.some((other) => other.rule === rule && other.outcome === outcome) !== true;
+  if (approved === undefined || results.some((result) => result.outcome !== 'passed' && isNew(result)))
+    yield { type: 'preflight', results, memory: estimateMemory(facts) };
+  const refusals = results.filter(({ outcome }) => outcome === 'refused');
+  if (refusals.length === 0) return results;
+  const code = rules.find(({ name }) => name === refusals[0]?.rule)?.code ?? 'unsafe';
+  const remedies = new Set(refusals.flatMap(({ remedy }) => remedy ?? []));
+  throw new TribError(code, refusals.map(({ message }) => message).join('\n'), {
+    hint: `Nothing was changed. ${[...remedies].join('\n')}`,
+  });
+}
+
+function resultsOf({ name, holds, judge }: Rule, facts: Facts): RuleResult[] {
+  const objections = judge(facts);
+  if (objections?.length === 0) return [{ rule: name, outcome: 'passed', message: holds }];
+  // Several steps may concern the same node.
+  const distinct = new Map(objections?.map((objection) => [objection.message, objection]));
+  return [...distinct.values()].map((objection) => ({ rule: name, ...objection }));
+}

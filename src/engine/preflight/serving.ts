@@ -1,0 +1,82 @@
+/** Checks that nodes which receive keys accept writes, and notes those whose keys no replica will have. Pure. */
+import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
+import { nodeById, replicasOf } from '../../cluster/topology.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import {
+  type Facts,
+  type Flow,
+  forEach,
+  isWritten,
+  type Objection,
+  type Rule,
+  type Server,
+} from './facts.ts';
+
+export const writesRule: Rule = {
+  name: 'writes',
+  holds: 'The nodes accept writes.',
+  judge: (facts) =>
+    forEach(
+      facts.flows.filter(({ way }) => way !== 'replicate'),
+      (flow) => [...judgeTarget(flow, facts), ...judgeSource(flow, facts)],
+    ),
+};
+
+function judgeTarget(flow: Flow, facts: Facts): Objection[] {
+  const { step, target, source, keys } = flow;
+  const { steps, operation } = facts.plan;
+  const getsReplicas =
+    !isWritten(flow) ||
+    steps
+      .slice(0, steps.indexOf(step))
+      .some((other) => other.kind === 'replicate' && other.master.id === target.id);
+  // The rule "room" judges the memory of a node that is to hold more keys.
+  const ignored = [...(keys > 0 || !isWritten(flow) ? ['OOM'] : []), ...(getsReplicas ? ['NOREPLICAS'] : [])];
+  // A master that serves reads is better than none, and a closed slot is better than an open one.
+  const isRescue = isWritten(flow) ? operation === 'fix' && keys === 0 : source === undefined;
+  return refusalsOf(target, ignored, facts).map((objection) =>
+    isRescue ? { ...objection, outcome: 'warning' } : objection,
+  );
+}
+
+/** MIGRATE is a write on the source too, but one that a full server accepts. */
+function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
+  return way === 'migrate' && source !== undefined && keys > 0 ? refusalsOf(source, ['OOM'], facts) : [];
+}
+
+function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): Objection[] {
+  const { name, info, settings, address } = server;
+  const refusals = writeRefusalsOf(info, settings ?? new Map(), address, formatAddress(plan.seed))
+    .filter(({ code }) => !ignored.includes(code))
+    .map(
+      ({ reason, cure }): Objection => ({
+        outcome: 'refused',
+        message: `${name} refuses writes: ${reason}.`,
+        remedy: cure,
+      }),
+    );
+  const dependsOnSettings =
+    info.get('rdb_last_bgsave_status') === 'err' || info.has('min_slaves_good_slaves');
+  if (settings !== undefined || !dependsOnSettings) return refusals;
+  const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
+  return [...refusals, { outcome: 'unknown', message }];
+}
+
+export const replicasRule: Rule = {
+  name: 'replicas',
+  holds: 'Each node that receives keys has a live replica.',
+  judge({ flows, topology }) {
+    const targets = new Set(
+      flows.filter((flow) => isWritten(flow) && flow.keys > 0).map(({ target }) => target),
+    );
+    if (targets.size === 0) return undefined;
+    const names = [...targets]
+      .filter(({ id }) => nodeById(topology, id)?.role === 'master')
+      .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
+      .map(({ name }) => name)
+      .sort();
+    if (names.length === 0) return [];
+    const message = `${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no live replica.`;
+    return [{ outcome: 'note', message }];
+  },
+};

@@ -1,0 +1,82 @@
+/**
+ * The path of every plan, whichever command has surveyed the cluster and made it:
+ *
+ *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> verify -> report
+ */
+import type { Topology } from '../cluster/topology.ts';
+import type { Finished, TribEvent } from '../execute/events.ts';
+import { refuseBesideJobs } from '../execute/jobs/refuse-beside-jobs.ts';
+import { type OperationOptions, stepContext, type Tools } from '../execute/options.ts';
+import type { Plan } from '../plan/plan.ts';
+import { countMovedSlots } from '../plan/slots-of-plan.ts';
+import { Claim } from './claim.ts';
+import { completePlan } from './complete-plan.ts';
+import { execute } from './executor.ts';
+import { Inspector } from './preflight/inspector.ts';
+import { preflight } from './preflight/rules.ts';
+import { surveyAgain } from './survey-again.ts';
+import { Tally } from './tally.ts';
+
+interface RunOptions extends OperationOptions {
+  /** The operator wants slots repaired although another process moves them. */
+  readonly includeMoving?: boolean;
+}
+
+/** Yields all events but the last, which it returns, so that the operation can survey the cluster again before it. */
+export async function* runPlan(
+  given: Plan,
+  topology: Topology,
+  tools: Tools,
+  options: RunOptions,
+): AsyncGenerator<TribEvent, Finished> {
+  const tally = new Tally(given, tools.clock);
+  const isDry = options.dryRun === true;
+  // Spares the operator a question whose answer the claim would overrule.
+  if (!isDry && given.operation !== 'fix' && countMovedSlots(given) > 0)
+    await refuseBesideJobs(tools, topology);
+
+  const inspector = new Inspector(tools, options);
+  const facts = await completePlan(given, topology, inspector, tools, options);
+  const { plan } = facts;
+  yield { type: 'planned', plan, topology };
+  if (plan.steps.length === 0) return tally.finished('done');
+  const approved = yield* preflight(facts);
+  if (isDry) {
+    yield* save(plan, options);
+    return tally.finished('planned');
+  }
+
+  if (!tools.signal.aborted && options.approve !== undefined && !(await options.approve(plan, topology)))
+    return tally.finished('declined');
+
+  const claim = new Claim(plan, topology, tools);
+  try {
+    await claim.announce();
+    if (options.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
+
+    const present = await inspector.inspect(plan, yield* surveyAgain(plan, topology, tools.pool));
+    yield* preflight(present, approved);
+    if (tools.signal.aborted) {
+      yield { type: 'interrupted', left: plan.steps };
+      return tally.finished('interrupted');
+    }
+    yield* save(plan, options);
+
+    for await (const event of execute(plan, stepContext(tools, options, plan))) yield tally.add(event);
+    return tally.finished(tally.isInterrupted ? 'interrupted' : 'done');
+  } finally {
+    claim.release();
+  }
+}
+
+async function* save(plan: Plan, { savePlan }: OperationOptions): AsyncGenerator<TribEvent, void> {
+  const file = await savePlan?.(plan);
+  if (file !== undefined) yield { type: 'plan-saved', file };
+}
+
+const rivalsUnknown: TribEvent = {
+  type: 'note',
+  severity: 'warning',
+  message:
+    'It is unknown whether another trib process changes these nodes. To let trib check that, allow CLIENT SETNAME and CLIENT LIST.',
+};

@@ -1,0 +1,60 @@
+/** Surveys the nodes of a plan again after its approval, and refuses a plan that the cluster has outdated. */
+import type { ClientPool } from '../client/pool.ts';
+import { withViews } from '../cluster/merge.ts';
+import { type ClusterNode, hasAddress, type NodeView, nodeById, type Topology } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import type { TribEvent } from '../execute/events.ts';
+import { askNode } from '../execute/survey.ts';
+import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
+import type { Plan } from '../plan/plan.ts';
+import { NodesParser } from '../protocol/text/many-nodes.ts';
+
+const replyTimeoutMs = 5000;
+/** For nodes that did not answer before: an outage must not last longer because of them. */
+const shortTimeoutMs = 500;
+const nodesAtOnce = 200;
+
+/** Returns the present cluster. Throws a TribError ("unsafe"). */
+export async function* surveyAgain(
+  plan: Plan,
+  approved: Topology,
+  pool: ClientPool,
+): AsyncGenerator<TribEvent, Topology> {
+  const impatient = pool.impatient();
+  const now = await askEach(approved, impatient).finally(() => impatient.close());
+  const changes = changesBetween(approved, now);
+  if (changes.length === 0) return now;
+  const heading = 'The cluster has changed since the plan was made:';
+  const reasons = whyNotAsApproved(plan, approved, now);
+  if (reasons.length > 0) {
+    throw new TribError('unsafe', [heading, ...changes, ...reasons].join('\n  '), {
+      hint: 'Nothing was changed. Run the command again for a new plan.',
+    });
+  }
+  yield { type: 'note', severity: 'note', message: [heading, ...changes, 'The plan still fits.'].join(' ') };
+  return now;
+}
+
+/** Queries each node at its known address, since nodes that are to join do not know the others yet. */
+async function askEach(before: Topology, pool: ClientPool): Promise<Topology> {
+  const parser = new NodesParser();
+  const ask = async ({ id, address, view }: ClusterNode): Promise<NodeView[]> => {
+    const timeoutMs = view === undefined ? shortTimeoutMs : replyTimeoutMs;
+    const settings = view?.settings !== undefined;
+    const found = await askNode(pool, address, { parser, timeoutMs, settings }).catch(() => undefined);
+    return found?.id === id ? [found] : [];
+  };
+  const views: NodeView[] = [];
+  const askAll = async (nodes: readonly ClusterNode[]): Promise<Topology> => {
+    for (let at = 0; at < nodes.length; at += nodesAtOnce)
+      views.push(...(await Promise.all(nodes.slice(at, at + nodesAtOnce).map(ask))).flat());
+    const silenced = before.nodes.map((node) => ({
+      ...node,
+      silence: node.silence ?? 'it no longer answers',
+    }));
+    return withViews({ ...before, nodes: silenced }, views);
+  };
+  const known = await askAll(before.nodes.filter(hasAddress));
+  const joined = known.nodes.filter((node) => hasAddress(node) && nodeById(before, node.id) === undefined);
+  return joined.length === 0 ? known : askAll(joined);
+}

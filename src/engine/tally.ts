@@ -1,0 +1,66 @@
+/** Sums up the events of a running plan. */
+import type { Clock } from '../core/clock.ts';
+import type { Finished, TribEvent } from '../execute/events.ts';
+import type { Plan } from '../plan/plan.ts';
+
+export class Tally {
+  readonly #operation: Plan['operation'];
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  /** Includes the keys of slots that are still open. */
+  readonly #sentBySlot = new Map<number, number>();
+  #slots = 0;
+  #movedKeys = 0;
+  #writtenKeys = 0;
+  #hasRefusal = false;
+  isInterrupted = false;
+
+  constructor({ operation }: Plan, clock: Clock) {
+    this.#operation = operation;
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+  }
+
+  /** Keys that targets have acknowledged. */
+  get sentKeys(): number {
+    return [...this.#sentBySlot.values()].reduce((sum, keys) => sum + keys, this.#writtenKeys);
+  }
+
+  /** Returns the event. */
+  add(event: TribEvent): TribEvent {
+    switch (event.type) {
+      case 'keys-moved':
+        this.#sentBySlot.set(event.slot, (this.#sentBySlot.get(event.slot) ?? 0) + event.keys);
+        break;
+      case 'slot-moved':
+        this.#slots++;
+        this.#movedKeys += event.keys;
+        // An atomic migration reports only whole slots.
+        if (!this.#sentBySlot.has(event.slot)) this.#sentBySlot.set(event.slot, event.keys);
+        break;
+      case 'keys-written':
+        this.#writtenKeys += event.keys;
+        break;
+      case 'replied':
+        // A step that continues after a node failed reports the failure in this way.
+        this.#hasRefusal ||= !event.ok;
+        break;
+      case 'interrupted':
+        this.isInterrupted = true;
+        break;
+    }
+    return event;
+  }
+
+  finished(outcome: Finished['outcome']): Finished {
+    return {
+      type: 'finished',
+      operation: this.#operation,
+      outcome,
+      ok: (outcome === 'done' && !this.#hasRefusal) || outcome === 'planned',
+      slots: this.#slots,
+      keys: this.#movedKeys + this.#writtenKeys,
+      tookMs: Math.round(this.#clock.monotonicMs() - this.#startMs),
+    };
+  }
+}

@@ -1,0 +1,86 @@
+/** Draws samples of keys and queries their sizes, in pipelines that are short enough not to block a server. */
+import { type Command, type Reply, ReplyError } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { DatabaseKeys } from '../protocol/text/info.ts';
+import { keysIn, listKeys } from './slot-keys.ts';
+
+const commandsAtOnce = 1000;
+
+/** `keys` stand for `count` keys of a database. If the server denies a command, the sample is empty. */
+export interface KeySample {
+  readonly database: number;
+  readonly keys: readonly Buffer[];
+  readonly count: number;
+}
+
+/** At most `maxKeys` keys, from each slot in proportion to its number of keys. Throws a TribError. */
+export async function sampleSlots(
+  node: NodeClient,
+  database: number,
+  slots: readonly number[],
+  maxKeys: number,
+): Promise<KeySample> {
+  const client = node.in(database);
+  const replies = await inParts(
+    client,
+    slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
+  );
+  const counts = replies.map((reply) => Number(reply) || 0);
+  const count = counts.reduce((sum, keys) => sum + keys, 0);
+  const share = Math.min(1, maxKeys / count);
+  let due = 0;
+  const listings = slots.flatMap((slot, index) => {
+    due += (counts[index] ?? 0) * share;
+    const taken = Math.floor(due);
+    due -= taken;
+    return taken === 0 ? [] : [listKeys(slot, taken)];
+  });
+  return { database, keys: (await inParts(client, listings)).flatMap(keysIn), count };
+}
+
+/** About `maxKeys` keys in the order of SCAN, which is unrelated to their names and sizes. Throws a TribError. */
+export async function sampleDatabase(
+  server: NodeClient,
+  { database, keys: count }: DatabaseKeys,
+  maxKeys: number,
+): Promise<KeySample> {
+  const keys: Buffer[] = [];
+  let cursor = '0';
+  do {
+    const [reply] = await inParts(server.in(database), [
+      ['SCAN', cursor, 'COUNT', Math.min(maxKeys, commandsAtOnce)],
+    ]);
+    const [next = '0', found] = Array.isArray(reply) ? reply : [];
+    cursor = String(next);
+    keys.push(...keysIn(found));
+  } while (cursor !== '0' && keys.length < maxKeys);
+  return { database, keys, count: cursor === '0' ? keys.length : count };
+}
+
+/**
+ * Bytes of memory; 0 for a key that does not exist, undefined if the server refuses. `mayImport`: the node may hold
+ * the keys in slots that it imports. Throws a TribError.
+ */
+export async function askSizes(
+  client: NodeClient,
+  keys: readonly Buffer[],
+  mayImport: boolean,
+): Promise<(number | undefined)[]> {
+  const questions = keys.map((key) => ['MEMORY', 'USAGE', key]);
+  let replies = await inParts(client, questions);
+  if (mayImport && replies.some((reply) => reply instanceof ReplyError && reply.code === 'MOVED')) {
+    const asked = await inParts(
+      client,
+      questions.flatMap((question) => [['ASKING'], question]),
+    );
+    replies = asked.filter((_, index) => index % 2 === 1);
+  }
+  return replies.map((reply) => (reply instanceof ReplyError ? undefined : Number(reply)));
+}
+
+async function inParts(client: NodeClient, commands: readonly Command[]): Promise<Reply[]> {
+  const replies: Reply[] = [];
+  for (let at = 0; at < commands.length; at += commandsAtOnce)
+    replies.push(...(await client.pipeline(commands.slice(at, at + commandsAtOnce), { repeatable: true })));
+  return replies;
+}

@@ -1,0 +1,69 @@
+/** Compares the cluster for which a plan was approved with the cluster just before its first step. Pure. */
+import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
+import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import { whyStale } from './assess.ts';
+import { followFailovers, successionsIn, withSuccessions } from './follow-failovers.ts';
+import type { Plan, Step } from './plan.ts';
+import { masterNow, shardsIn } from './shards.ts';
+import { slotsOfPlan } from './slots-of-plan.ts';
+
+/** A sentence for each node that has changed. */
+export function changesBetween(before: Topology, now: Topology): string[] {
+  const gone = before.nodes.filter(({ id }) => nodeById(now, id) === undefined);
+  return [
+    ...gone.map((node) => `${nameOfNode(node)} has left the cluster.`),
+    ...now.nodes.flatMap((node) => {
+      const change = changeOf(nodeById(before, node.id), node, now);
+      return change === undefined ? [] : [`${nameOfNode(node)} ${change}.`];
+    }),
+  ];
+}
+
+function changeOf(old: ClusterNode | undefined, node: ClusterNode, now: Topology): string | undefined {
+  if (old === undefined) return 'has joined the cluster';
+  if (node.view === undefined) return old.view === undefined ? undefined : 'no longer answers';
+  if (old.view === undefined) return 'answers again';
+  if (old.view.runId !== node.view.runId) return 'was restarted';
+  if (old.masterId !== node.masterId)
+    return node.masterId === undefined ? 'is a master now' : `replicates ${nameOfId(now, node.masterId)} now`;
+  if (formatRanges(old.slots) !== formatRanges(node.slots))
+    return `has other slots now (${node.slotCount}, before ${old.slotCount})`;
+  const countOpen = ({ migrating, importing }: ClusterNode): number => migrating.length + importing.length;
+  return countOpen(old) === 0 && countOpen(node) > 0 ? 'has open slots now' : undefined;
+}
+
+/** Reasons why the plan would now fail, or do more than what was approved; a sentence each. */
+export function whyNotAsApproved(plan: Plan, before: Topology, found: Topology): string[] {
+  const successions = plan.operation === 'create' ? [] : successionsIn(plan.steps, plan, found);
+  const now = withSuccessions(found, successions);
+  const known = new Set(whyStale(plan, before));
+  return [
+    ...whyStale(followFailovers(plan, now), now).filter((reason) => !known.has(reason)),
+    ...(plan.operation === 'fix' ? [] : changedSources(plan, before, now)),
+    ...(plan.steps.some(takesByForce) ? newOwners(before, now) : []),
+  ];
+}
+
+/** Such a source could be removed although it has slots, or lose its last slot and become a replica. */
+function changedSources(plan: Plan, before: Topology, now: Topology): string[] {
+  const planned = slotsOfPlan(plan);
+  const kept = (topology: Topology, id: string): string =>
+    [...SlotSet.fromRanges(nodeById(topology, id)?.slots ?? [])].filter((slot) => !planned.has(slot)).join();
+  const sentences = plan.steps
+    .flatMap((step) => (step.kind === 'move-slots' ? [step.source] : []))
+    .filter((source) => kept(before, source.id) !== kept(now, masterNow(source, now, shardsIn(plan)).id))
+    .map((source) => `${nameOfNode(source)} would keep other slots than planned.`);
+  return [...new Set(sentences)];
+}
+
+function takesByForce(step: Step): boolean {
+  return step.kind === 'take-slots' || (step.kind === 'failover' && step.way !== 'manual');
+}
+
+/** Masters that have returned or were elected may serve slots that the plan considers abandoned. */
+function newOwners(before: Topology, now: Topology): string[] {
+  const serves = (node: ClusterNode | undefined): boolean => node?.view !== undefined && node.slotCount > 0;
+  return now.nodes
+    .filter((node) => serves(node) && !serves(nodeById(before, node.id)))
+    .map((node) => `The plan could take slots from ${nameOfNode(node)}.`);
+}

@@ -1,0 +1,25 @@
+/** Finds the size of the largest value that a server accepts in one command. Source: Redis networking.c. */
+
+export const requestLimitSettings = ['proto-max-bulk-len', 'client-query-buffer-limit'] as const;
+
+export interface RequestLimit {
+  readonly setting: string;
+  /** Infinity if it is unknown. */
+  readonly bytes: number;
+}
+
+/** The limits of a server, lowest first. */
+export function requestLimits(settings: ReadonlyMap<string, string> | undefined): RequestLimit[] {
+  return requestLimitSettings
+    .map((setting) => ({ setting, bytes: Number(settings?.get(setting)) || Number.POSITIVE_INFINITY }))
+    .sort((a, b) => (a.bytes === b.bytes ? 0 : a.bytes - b.bytes));
+}
+
+export function maxPayloadBytes(settings: ReadonlyMap<string, string> | undefined): number {
+  return Math.min(...requestLimits(settings).map(({ bytes }) => bytes));
+}
+
+/** The reply to an argument above proto-max-bulk-len. Above the query buffer, a server only closes the connection. */
+export function isBulkTooLong(text: string): boolean {
+  return /invalid bulk length/.test(text);
+}
