@@ -1,8 +1,9 @@
 /** Finds what is left of an interrupted plan and the command line that continues it, without passwords. */
+
+import { shellWord } from '../core/shell-words.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { shellWord } from './shell-words.ts';
 
 /** The steps of a plan, without finished steps and moved slots. */
 export function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {

@@ -69,6 +69,7 @@ export function cureOf(finding: Finding, topology: Topology): string | undefined
       return `Remove the nodes of one kind: \`trib del-node ${seed} NODE --drain\`.`;
     case 'failed-migration':
       return `\`trib fix ${seed}\` cancels it. The source has all keys.`;
+    case 'untested-version':
     case 'migrating-slots':
       return undefined;
     default:

@@ -4,6 +4,7 @@
  */
 import type { Finding } from './health.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
+import { shortVersion } from './versions.ts';
 
 export const comparedSettings = [
   'cluster-node-timeout',
@@ -66,7 +67,7 @@ function differingPasswords(nodes: readonly ClusterNode[]): Finding[] {
 }
 
 function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {
-  const groups = grouped(nodes, ({ view }) => view?.version);
+  const groups = grouped(nodes, ({ view }) => shortVersion(view));
   if (groups.size < 2) return [];
   const versions = [...groups].map(([version, its]) => `${version} on ${namesOf(its)}`);
   return [{ ...drift(`Nodes run different versions: ${versions.join('; ')}.`, nodes), severity: 'note' }];

@@ -38,6 +38,7 @@ import {
   type Topology,
   viewsOf,
 } from './topology.ts';
+import { findUntestedVersions } from './versions.ts';
 
 export type { Severity };
 
@@ -64,6 +65,7 @@ export type FindingKind =
   | 'refuses-writes'
   | 'incompatible-servers'
   | 'failed-migration'
+  | 'untested-version'
   | 'migrating-slots';
 
 export interface Finding {
@@ -100,6 +102,7 @@ export function findProblems(given: Topology): Finding[] {
     ...incompatibleServers(topology),
     ...findRisks(topology),
     ...findDrift(topology),
+    ...findUntestedVersions(topology),
     ...migratingSlots(topology),
     ...failedMigrations(topology),
     ...notInCluster(topology),

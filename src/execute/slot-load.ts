@@ -2,21 +2,29 @@
 import { type Command, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { nameOfNode, slotHolders, type Topology } from '../cluster/topology.ts';
+import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../cluster/topology.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { shellWord } from '../core/shell-words.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import { isUnknownCommand } from '../protocol/text/server-replies.ts';
-import { parseSlotStats, type SlotCounters, type SlotStats } from '../protocol/text/slot-stats.ts';
+import { isUnknownCommand, versionFrom } from '../protocol/text/server-replies.ts';
+import {
+  parseSlotStats,
+  type SlotCounters,
+  type SlotStats,
+  settingForLoad,
+} from '../protocol/text/slot-stats.ts';
 
 /** Slots per request: a server takes about 0.1 ms for 1000 slots, and serves clients between requests. */
 const slotsInRequest = 1024;
 
 /** Why a node has no load counters. */
-export type NoCounters = 'unsupported' | 'disabled';
+export type NoCounters =
+  | { readonly why: 'unsupported' }
+  | { readonly why: 'disabled'; readonly countsMemory: boolean };
 
-/** Load of every slot, by number. */
+/** Load of every slot, by number; NaN where the master has that counter turned off. */
 export interface SlotLoad {
   /** Microseconds of CPU time per second. */
   readonly cpu: Float64Array;
@@ -28,18 +36,20 @@ export interface SlotLoad {
 export async function readCounters(
   client: NodeClient,
   ranges: readonly SlotRange[],
+  needed: keyof SlotLoad = 'cpu',
 ): Promise<ReadonlyMap<number, SlotCounters> | NoCounters> {
   const counters = new Map<number, SlotCounters>();
   for (const [first, last] of piecesOf(ranges)) {
     const question: Command = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', first, last];
     const [reply = null] = await client.pipeline([question], { repeatable: true });
     if (reply instanceof ReplyError) {
-      if (isUnknownCommand(reply.message)) return 'unsupported';
+      if (isUnknownCommand(reply.message)) return { why: 'unsupported' };
       throw refusal(client.address, question, reply);
     }
     const stats: readonly SlotStats[] = parseSlotStats(reply);
-    for (const { slot, load } of stats) {
-      if (load === undefined) return 'disabled';
+    for (const { slot, load, countsMemory } of stats) {
+      if (Number.isNaN(needed === 'cpu' ? load.cpuUsec : load.networkBytes))
+        return { why: 'disabled', countsMemory };
       counters.set(slot, load);
     }
   }
@@ -61,13 +71,14 @@ export function growth(before: number | undefined, after: number): number {
 
 /**
  * Reads the counters of all masters twice, `windowMs` apart: they are totals, so only the difference is the present
- * load. Throws a TribError ("failed") that names the required setting if a master has no counters.
+ * load. Throws a TribError ("failed") that names the required setting if a master lacks the `needed` counter.
  */
 export async function measureLoad(
   pool: ClientPool,
   topology: Topology,
   clock: Clock,
   windowMs: number,
+  needed: keyof SlotLoad = 'cpu',
 ): Promise<SlotLoad> {
   const load: SlotLoad = { cpu: new Float64Array(SLOT_COUNT), network: new Float64Array(SLOT_COUNT) };
   await Promise.all(
@@ -80,8 +91,8 @@ export async function measureLoad(
           readonly counters: ReadonlyMap<number, SlotCounters>;
         }> => {
           const atMs = clock.monotonicMs();
-          const counters = await readCounters(client, node.slots);
-          if (typeof counters === 'string') throw withoutCounters(nameOfNode(node), counters);
+          const counters = await readCounters(client, node.slots, needed);
+          if ('why' in counters) throw withoutCounters(node, needed, counters);
           return { atMs, counters };
         };
         const first = await read();
@@ -98,12 +109,19 @@ export async function measureLoad(
   return load;
 }
 
-function withoutCounters(name: string, why: NoCounters): TribError {
-  return why === 'disabled'
-    ? new TribError('failed', `${name} does not count the load of its slots.`, {
-        hint: 'To enable the counters on all nodes: trib call HOST:PORT config set cluster-slot-stats-enabled yes',
-      })
-    : new TribError('failed', `${name} cannot report the load of its slots (CLUSTER SLOT-STATS).`, {
-        hint: 'This requires Valkey 8.0 or Redis 8.2.',
-      });
+function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoCounters): TribError {
+  const name = nameOfNode(node);
+  if (missing.why === 'unsupported' || node.view === undefined) {
+    return new TribError('failed', `${name} cannot report the load of its slots (CLUSTER SLOT-STATS).`, {
+      hint: 'This requires Valkey 8.0 or Redis 8.2.',
+    });
+  }
+  const value = shellWord(settingForLoad(versionFrom(node.view), missing.countsMemory));
+  return new TribError(
+    'failed',
+    `${name} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
+    {
+      hint: `To enable the counters on all nodes: trib call ${name} config set cluster-slot-stats-enabled ${value}`,
+    },
+  );
 }

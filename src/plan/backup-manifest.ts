@@ -26,6 +26,8 @@ export interface BackupFile {
   readonly rdbVersion: number;
   /** Keys in the file, in all databases. */
   readonly keys: number;
+  /** For a file in a format that trib did not know: how far it was verified, and how to load it. */
+  readonly warning?: string;
   /** "0-5460,5462" */
   readonly slots: string;
   readonly configEpoch: number;

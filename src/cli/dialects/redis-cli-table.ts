@@ -56,6 +56,8 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '-d': valued(),
   '-D': valued(),
   '--show-pushes': valued(),
+  // trib names its connections itself.
+  '--name': valued(),
   // redis-cli ignores these with --cluster: the Unix socket and its other modes.
   '-s': valued(),
   '--mptcp': toggle(),
@@ -83,6 +85,10 @@ export const commonOptions: Readonly<Record<string, Option>> = {
   '--count': valued(),
   '--cursor': valued(),
   '--top': valued(),
+  '--vset-recall': valued(),
+  '--vset-recall-count': valued(),
+  '--vset-recall-ef': valued(),
+  '--vset-recall-ele': valued(),
   '--intrinsic-latency': valued(),
 };
 

@@ -9,5 +9,6 @@ export function cpuText(usecPerSecond: number): string {
 
 /** "8.8 kB/s" */
 export function trafficText(bytesPerSecond: number): string {
+  if (Number.isNaN(bytesPerSecond)) return 'traffic not counted';
   return `${byteCount(Math.round(bytesPerSecond))}/s`;
 }

@@ -1,12 +1,12 @@
 /** What `trib up`, `trib down` and `trib status` print about a local cluster. */
 import type { Topology } from '../../cluster/topology.ts';
+import { shellWord } from '../../core/shell-words.ts';
 import type { Down } from '../../local/down.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
 import type { Group } from '../../sentinel/group.ts';
 import type { Session } from '../session.ts';
-import { shellWord } from '../shell-words.ts';
 import { checkLines } from './check-lines.ts';
 import { topologyData } from './data.ts';
 import { groupData } from './group/data.ts';

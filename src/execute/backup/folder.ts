@@ -11,16 +11,13 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
-import { RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { IncomingFile, type Verification } from './incoming-file.ts';
 import { MAKER_FILE, makerText, removeLeftovers } from './leftovers.ts';
 
-export interface SavedFile {
+export interface SavedFile extends Verification {
   readonly bytes: number;
   /** Lower-case hex. */
   readonly sha256: string;
-  readonly rdbVersion: number;
-  /** Keys in all databases. */
-  readonly keys: number;
 }
 
 export class BackupFolder {
@@ -66,8 +63,8 @@ export class BackupFolder {
   }
 
   /**
-   * Writes an RDB file as it arrives and parses it like a restore, so that an incomplete or unsupported file fails
-   * here. `onBytes` gets the number of bytes written. Throws a TribError ("failed"), and errors of `pieces`.
+   * Writes an RDB file as it arrives and verifies it, so that an incomplete or damaged file fails here.
+   * `onBytes` gets the number of bytes written. Throws a TribError ("failed"), and errors of `pieces`.
    */
   async save(
     file: string,
@@ -75,19 +72,18 @@ export class BackupFolder {
     onBytes: (bytes: number) => void,
   ): Promise<SavedFile> {
     const sha256 = createHash('sha256');
-    const scanner = new RdbScanner();
-    let [bytes, keys] = [0, 0];
-    await this.#write(file, async (handle) => {
+    const incoming = new IncomingFile();
+    let bytes = 0;
+    return this.#write(file, async (handle, path) => {
       for await (const piece of pieces) {
-        for (const { kind } of scanner.feed(piece)) if (kind === 'key') keys++;
+        incoming.feed(piece);
         sha256.update(piece);
         await writeAll(handle, piece);
         bytes += piece.length;
         onBytes(bytes);
       }
-      scanner.end();
+      return { bytes, sha256: sha256.digest('hex'), ...(await incoming.end(path)) };
     });
-    return { bytes, sha256: sha256.digest('hex'), rdbVersion: scanner.version, keys };
   }
 
   /** Throws a TribError ("failed"). */
@@ -122,14 +118,18 @@ export class BackupFolder {
     }
   }
 
-  async #write(file: string, work: (handle: FileHandle) => Promise<void>): Promise<void> {
+  async #write<Result>(
+    file: string,
+    work: (handle: FileHandle, path: string) => Promise<Result>,
+  ): Promise<Result> {
     const part = join(this.dir, file + PART_SUFFIX);
     try {
       const handle = await open(part, 'wx', 0o600);
       this.#parts.push(part);
       try {
-        await work(handle);
+        const result = await work(handle, part);
         await handle.sync();
+        return result;
       } finally {
         await handle.close();
       }

@@ -1,14 +1,10 @@
 /** Finds the serialization formats that the masters of a cluster accept, by version. */
 import type { ClientPool } from '../../client/pool.ts';
-import { VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
+import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
-import {
-  brandedVersion,
-  isBundledNode,
-  payloadVersionTakenBy,
-  versionOf,
-} from '../../protocol/text/server-replies.ts';
+import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 
 export interface ServerFormat {
   readonly address: Address;
@@ -16,24 +12,34 @@ export interface ServerFormat {
   readonly name: string;
   /** Newest payload version that RESTORE accepts. */
   readonly payloadVersion: number;
+  readonly isBundled: boolean;
 }
 
 /** Throws a TribError. */
-export function formatsOf(pool: ClientPool, addresses: readonly Address[]): Promise<ServerFormat[]> {
-  return Promise.all(
+export async function formatsOf(pool: ClientPool, addresses: readonly Address[]): Promise<ServerFormat[]> {
+  const formats = await Promise.all(
     addresses.map(async (address) => {
       const reply = await pool.at(address).demand(['INFO', 'server'], { repeatable: true });
       const info = parseInfo(String(reply));
       const payloadVersion = (await readsAllFormats(pool, address, info))
         ? VALKEY_RDB_VERSION
-        : payloadVersionTakenBy(versionOf(info));
+        : rdbVersionOf(versionOf(info));
       return {
         address,
         name: `${formatAddress(address)} (${brandedVersion(info)})`,
         payloadVersion,
+        isBundled: isBundledNode(info),
       };
     }),
   );
+  const shareValkeyFormat = formats.every(({ payloadVersion }) => payloadVersion >= VALKEY_RDB_VERSION);
+  return shareValkeyFormat ? formats : formats.map(inRedisFamily);
+}
+
+/** Versions can only be compared within a family. */
+function inRedisFamily(format: ServerFormat): ServerFormat {
+  if (format.payloadVersion < VALKEY_RDB_VERSION) return format;
+  return { ...format, payloadVersion: format.isBundled ? REDIS_8_VERSION : LAST_SHARED_VERSION };
 }
 
 /** True for a bundled node that supports hash fields with a time to live. Its version is one of an older Redis. */

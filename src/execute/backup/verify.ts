@@ -4,74 +4,38 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
+import { stat } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import type { FoundFile } from '../../operations/restore/plan.ts';
-import { MANIFEST_FILE, PART_SUFFIX, parseManifest } from '../../plan/backup-manifest.ts';
+import { MANIFEST_FILE } from '../../plan/backup-manifest.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
 import { RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import type { VerifiedFile } from '../../steps/restore-files/plan.ts';
-
-/** A file to restore, with its size and checksum in the manifest. */
-export interface ListedFile {
-  /** Absolute path. */
-  readonly file: string;
-  readonly expected: { readonly bytes: number; readonly sha256: string } | undefined;
-}
+import { beginsAppendOnly, needsReplay, stemOf } from './append-only.ts';
+import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
+import type { ListedFile } from './list-files.ts';
 
 const chunkBytes = 256 * 1024;
 
 /**
- * The files in a backup's manifest; without a manifest, all files that end in ".rdb"; or the single file `given`.
- * Throws a TribError ("usage") if there is no backup or it is incomplete.
- */
-export async function listFiles(given: string): Promise<ListedFile[]> {
-  const dir = resolve(given);
-  const isFile = await stat(dir).then(
-    (found) => found.isFile(),
-    () => false,
-  );
-  if (isFile) return [{ file: dir, expected: undefined }];
-  const names = await readdir(dir).catch((error: unknown) => {
-    throw new TribError('usage', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);
-  });
-  const part = names.find((name) => name.endsWith(PART_SUFFIX));
-  if (part !== undefined) {
-    throw new TribError('usage', `The backup in ${dir} is incomplete: it contains ${part}.`, {
-      hint: 'Nothing was restored. Take another backup.',
-    });
-  }
-  if (names.includes(MANIFEST_FILE)) {
-    const manifest = parseManifest(await readFile(join(dir, MANIFEST_FILE), 'utf8'));
-    return manifest.files.map(({ file, bytes, sha256 }) => ({
-      file: join(dir, file),
-      expected: { bytes, sha256 },
-    }));
-  }
-  const files = names.filter((name) => name.endsWith('.rdb')).sort();
-  if (files.length === 0) {
-    throw new TribError(
-      'usage',
-      `There is no backup in ${dir}: it has neither ${MANIFEST_FILE} nor *.rdb files.`,
-    );
-  }
-  return files.map((name) => ({ file: join(dir, name), expected: undefined }));
-}
-
-/**
- * Throws a TribError ("failed") that names the file and its fault. Calls `check` for every key, and waits for the
+ * Throws a TribError that names the file and its fault. Calls `check` for every key, and waits for the
  * promise that it may return.
  */
 export async function verifyFile(
-  { file, expected }: ListedFile,
+  { file, expected, warning }: ListedFile,
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined = () => undefined,
-): Promise<FoundFile> {
+): Promise<FoundFile & { readonly warnings: readonly string[] }> {
   const modifiedMs = await modifiedAt(file);
-  const { bytes, sha256 } = await readSums(file, (done) => onBytes(done / 2));
+  const { bytes, sha256 } = await readSums(file, (done) => onBytes(done / 2)).catch(
+    async (error: unknown) => {
+      const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
+      throw mayHaveCommands ? needsReplay(file, [file]) : error;
+    },
+  );
   if (expected !== undefined && (expected.bytes !== bytes || expected.sha256 !== sha256)) {
     throw damaged(
       file,
@@ -80,7 +44,8 @@ export async function verifyFile(
   }
   let [keys, otherKeys] = [0, 0];
   const functions: string[] = [];
-  for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2))) {
+  const scanner = new RdbScanner({ anyVersion: true });
+  for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2), scanner)) {
     for (const item of items) {
       if (item.kind === 'function') {
         functions.push(item.code);
@@ -92,7 +57,12 @@ export async function verifyFile(
       if (checking !== undefined) await checking;
     }
   }
-  return { file, bytes, sha256, modifiedMs, keys, otherKeys, functions };
+  const warnings = warning === undefined ? [] : [warning];
+  if (scanner.hasUnknownVersion)
+    warnings.push(
+      `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
+    );
+  return { file, bytes, sha256, modifiedMs, keys, otherKeys, functions, warnings };
 }
 
 /** Throws a TribError ("unsafe") if the file has changed since its verification. */
@@ -106,17 +76,22 @@ export async function refuseChanged(verified: VerifiedFile): Promise<void> {
   });
 }
 
-/** Reads the items of a file in order, one chunk at a time. Throws a TribError ("failed"). */
+/** Reads the items of a file in order, one chunk at a time. Throws a TribError. */
 export async function* readItems(
   file: string,
   onBytes: (bytes: number) => void = () => {},
+  scanner = new RdbScanner({ anyVersion: true }),
 ): AsyncGenerator<readonly RdbItem[], void> {
-  const scanner = new RdbScanner();
   try {
     for await (const chunk of chunksOf(file, onBytes)) yield scanner.feed(chunk);
     scanner.end();
   } catch (error) {
-    throw asDamage(file, error);
+    if (!isUnknownFormat(error, scanner)) throw asDamage(file, error);
+    throw new TribError(
+      'unsafe',
+      `${basename(file)} (RDB version ${scanner.version}) cannot be restored: ${error.message}.`,
+      { hint: howToLoadUnknown },
+    );
   }
 }
 

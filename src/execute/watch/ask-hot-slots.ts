@@ -72,7 +72,7 @@ export class HotSlotReader {
   async #read({ address, view }: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
     if (view === undefined) return [];
     const counters = await readCounters(this.#pool.at(address), ranges).catch(() => undefined);
-    if (counters === undefined || typeof counters === 'string') return [];
+    if (counters === undefined || 'why' in counters) return [];
     const atMs = this.#clock.monotonicMs();
     return [...counters].map(([slot, now]) => {
       const before = this.#readings.get(slot);

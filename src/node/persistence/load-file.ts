@@ -8,7 +8,13 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { type Clock, delay } from '../../core/clock.ts';
 import { RdbChecksumError, RdbError, RdbReader } from '../../protocol/rdb/reader.ts';
-import { beginsRdb, isVersionRead, MAGIC_BYTES, versionInMagic } from '../../protocol/rdb/version.ts';
+import {
+  beginsRdb,
+  familyInMagic,
+  isKnownVersion,
+  MAGIC_BYTES,
+  versionInMagic,
+} from '../../protocol/rdb/version.ts';
 import type { Config } from '../config/config.ts';
 import { systemErrorText } from '../config/special.ts';
 import { KeyDelay } from './key-delay.ts';
@@ -89,7 +95,7 @@ class FileLoad {
     const magic = bytes.latin1Slice(0, MAGIC_BYTES);
     if (magic.length < MAGIC_BYTES) return;
     const version = versionInMagic(magic);
-    if (version !== undefined && isVersionRead(version)) return;
+    if (version !== undefined && isKnownVersion(version, familyInMagic(magic))) return;
     if (beginsRdb(bytes)) log('warning', `Can't handle RDB format version ${version ?? 0}`);
     else log('warning', 'Wrong signature trying to load DB from file');
     throw new LoadError('Fatal error loading the DB: Invalid argument. Exiting.');

@@ -170,6 +170,8 @@ async function saveShard(
       emit({ type: 'progress', of: file, unit: 'bytes', done: bytes, total: snapshot.sizeBytes ?? null });
     });
     emit({ type: 'file-saved', file, ...saved, tookMs: Math.round(clock.monotonicMs() - startMs) });
+    if (saved.warning !== undefined)
+      emit({ type: 'note', severity: 'warning', message: `${file}: ${saved.warning}` });
     return {
       file,
       ...saved,

@@ -1,5 +1,5 @@
 /** Writes the completion script for fish. */
-import { quoted } from '../../cli/shell-words.ts';
+import { quoted } from '../../core/shell-words.ts';
 import type { CommandWords, Completion, FlagWords } from './model.ts';
 
 export function fishCompletion({ commands }: Completion): string {

@@ -1,5 +1,5 @@
 /** Writes the completion script for zsh. */
-import { quoted } from '../../cli/shell-words.ts';
+import { quoted } from '../../core/shell-words.ts';
 import type { CommandWords, Completion, FlagWords } from './model.ts';
 
 export function zshCompletion({ commands }: Completion): string {

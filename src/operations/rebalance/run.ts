@@ -58,7 +58,7 @@ async function loadsFor(
 ): Promise<SlotLoads | undefined> {
   if (by === 'slots') return undefined;
   return isLoadUnit(by)
-    ? (await measureLoad(pool, topology, clock, measureMs))[by]
+    ? (await measureLoad(pool, topology, clock, measureMs, by))[by]
     : measureSlots(pool, topology, by);
 }
 

@@ -7,7 +7,8 @@ import { slotHolders } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { Holdable } from '../../execute/backup/holdable.ts';
-import { type ListedFile, listFiles, verifyFile } from '../../execute/backup/verify.ts';
+import { type ListedFile, listFiles } from '../../execute/backup/list-files.ts';
+import { verifyFile } from '../../execute/backup/verify.ts';
 import { channel } from '../../execute/channel.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import type { SeededOptions, Tools } from '../../execute/options.ts';
@@ -64,14 +65,16 @@ async function* verify(
   { clock }: Tools,
 ): AsyncGenerator<TribEvent, FoundFile> {
   let reportedMs = 0;
-  const found = yield* channel<TribEvent, FoundFile>((emit) => {
+  const found = yield* channel<TribEvent, FoundFile>(async (emit) => {
     const onBytes = (bytes: number): void => {
       const nowMs = clock.monotonicMs();
       if (nowMs - reportedMs < progressEveryMs) return;
       reportedMs = nowMs;
       emit({ type: 'progress', of: listed.file, unit: 'bytes', done: Math.floor(bytes), total: null });
     };
-    return verifyFile(listed, onBytes, check);
+    const { warnings, ...verified } = await verifyFile(listed, onBytes, check);
+    for (const message of warnings) emit({ type: 'note', severity: 'warning', message });
+    return verified;
   });
   const { file, bytes, sha256, keys, otherKeys, functions } = found;
   yield { type: 'file-verified', file, bytes, sha256, keys, otherKeys, functions: functions.length };

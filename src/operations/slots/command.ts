@@ -6,7 +6,7 @@ import { decimalNumber } from '../../cli/flags.ts';
 export class Slots extends TribCommand {
   static override summary = 'Show a map of the slots: owners, uncovered and open slots, load.';
   static override description =
-    'With --heat, measures the load of each slot (CLUSTER SLOT-STATS). This needs Valkey 8.0, Redis 8.2 or bundled nodes, with cluster-slot-stats-enabled yes.';
+    'With --heat, measures the load of each slot (CLUSTER SLOT-STATS). This needs Valkey 8.0, Redis 8.2 or bundled nodes, with the counters of cluster-slot-stats-enabled turned on.';
   static override usage = 'slots HOST:PORT';
   static override examples = [
     '<%= config.bin %> slots 127.0.0.1:7000',

@@ -9,7 +9,8 @@ import { type RdbSource, type RdbValue, readObject, typeOf, writeObject } from '
 import {
   byteOfType,
   type ExpiringHashFormat,
-  isVersionRead,
+  familyOfVersion,
+  isVersionOfBundledNode,
   RDB_VERSION_WRITTEN,
   typeOfByte,
   versionOfFormat,
@@ -57,7 +58,7 @@ export function writeDumpFooter(writer: ByteWriter, start: number, version = RDB
 /** True if RESTORE would accept the version and, unless `checksum` is false, the checksum. */
 export function isDumpIntact(payload: Buffer, checksum = true): boolean {
   const footer = payload.length - DUMP_FOOTER_BYTES;
-  if (footer < 0 || !isVersionRead(payload.readUInt16LE(footer))) return false;
+  if (footer < 0 || !isVersionOfBundledNode(payload.readUInt16LE(footer))) return false;
   if (!checksum) return true;
   const crc = new Crc64().update(payload, 0, footer + 2);
   return payload.readUInt32LE(footer + 2) === crc.low && payload.readUInt32LE(footer + 6) === crc.high;
@@ -68,5 +69,5 @@ export function readDump(payload: Buffer): RdbValue {
   if (payload.length < DUMP_FOOTER_BYTES) throw new BytesError('a DUMP payload without a footer');
   const footer = payload.length - DUMP_FOOTER_BYTES;
   const reader = new ByteReader(payload, 0, footer);
-  return readObject(reader, typeOfByte(reader.u8(), payload.readUInt16LE(footer)));
+  return readObject(reader, typeOfByte(reader.u8(), familyOfVersion(payload.readUInt16LE(footer))));
 }

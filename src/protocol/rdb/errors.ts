@@ -10,6 +10,11 @@ export class RdbChecksumError extends RdbError {
   override readonly name = 'RdbChecksumError';
 }
 
+/** The file has something that only a newer program can read, unless it is corrupt. */
+export class RdbUnknownContent extends RdbError {
+  override readonly name = 'RdbUnknownContent';
+}
+
 /** Formats a key for an error message: at most 128 characters, non-printable ones as \xhh. */
 export function printableKey(key: string): string {
   const shown = key.length > 128 ? `${key.slice(0, 128)}...` : key;

@@ -78,6 +78,24 @@ export interface RdbStreamGroup {
   readonly entriesRead: Int64 | undefined;
   readonly consumers: readonly RdbConsumer[];
   readonly pending: readonly RdbPendingEntry[];
+  /**
+   * Pending entries that XNACK took from their consumers, in the order of redelivery; absent if there are none.
+   * `pending` has them under a consumer with an empty name, as XPENDING shows them.
+   */
+  readonly released?: readonly StreamId[];
+}
+
+/** What a stream remembers to recognise a repeated XADD with IDMP. */
+export interface RdbIdempotency {
+  /** How long a message is remembered, from the time in the id of its entry. */
+  readonly seconds: number;
+  readonly maxMessages: number;
+  readonly producers: readonly {
+    readonly name: string;
+    readonly messages: readonly { readonly name: string; readonly id: StreamId }[];
+  }[];
+  readonly added: Int64;
+  readonly duplicates: Int64;
 }
 
 export interface RdbStream {
@@ -90,6 +108,8 @@ export interface RdbStream {
   readonly maxDeletedId: StreamId;
   readonly entriesAdded: Int64;
   readonly groups: readonly RdbStreamGroup[];
+  /** Since Redis 8.6. */
+  readonly idempotency?: RdbIdempotency;
 }
 
 export interface RdbList {
@@ -158,6 +178,7 @@ const LISTPACK_HASH = 16;
 const LISTPACK_SORTED_SET = 17;
 const QUICKLIST = 18;
 const STREAM = 19;
+export const ARRAY = 28;
 const EXPIRING_HASH: Readonly<Record<ExpiringHashFormat, number>> = { redis: 24, valkey: VALKEY_TYPES + 22 };
 
 /** Indexed by type number. */
@@ -202,6 +223,9 @@ export const rdbTypes: ReadonlyMap<number, RdbTypeRow> = new Map<number, RdbType
       decode: (reader) => readExpiringListpackHash(reader, true),
     },
   ],
+  [26, { name: 'stream', decode: (reader) => readStream(reader, 4) }],
+  [27, { name: 'stream', decode: (reader) => readStream(reader, 5) }],
+  [ARRAY, { name: 'Redis 8.8 array' }],
   [EXPIRING_HASH.valkey, { name: 'hash with field expiry', decode: readValkeyHash }],
 ]);
 

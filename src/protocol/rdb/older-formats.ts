@@ -6,14 +6,14 @@ import { BytesError, ByteWriter } from '../../core/bytes.ts';
 import { writeExpiringHash, writeValkeyHash } from './expiring-hashes.ts';
 import { writePlainHash } from './hashes.ts';
 import { writeLength } from './lengths.ts';
-import type { RdbHash, RdbValue } from './objects.ts';
+import { ARRAY, type RdbHash, type RdbStream, type RdbValue } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { writePlainSet } from './sets.ts';
 import { payloadVersionOf } from './skip.ts';
 import { writeBinarySortedSet, writeDecimalSortedSet } from './sorted-sets.ts';
 import { writeStream } from './stream-writer.ts';
 import { writeString } from './strings.ts';
-import { VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
+import { readsRdbVersion, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
 
 /** RDB types that this file writes. */
 const types = {
@@ -24,15 +24,15 @@ const types = {
   hash: 4,
   sortedSet: 5,
   streamOfRedis5: 15,
-  stream: 19,
+  streamOfRedis70: 19,
+  streamOfRedis72: 21,
+  streamOfRedis86: 26,
   expiringHash: 24,
   valkeyHash: VALKEY_TYPES + 22,
 } as const;
 
 /** The first RDB versions with each feature. */
 const FIRST_WITH_BINARY_SCORES = 8;
-const FIRST_WITH_STREAMS = 9;
-const FIRST_WITH_STREAM_COUNTS = 10;
 const FIRST_WITH_FIELD_EXPIRY = 12;
 
 /** The target server does not support the values that the message names, such as "streams". */
@@ -55,12 +55,17 @@ const EXPIRING_HASHES: readonly number[] = [22, 23, 24, 25, types.valkeyHash];
  */
 export function objectFor(version: number, object: RawObject, nowMs: number): RawObject | undefined {
   // A server may reject a hash with expired fields, so these are always decoded and filtered.
-  if (!EXPIRING_HASHES.includes(object.type) && payloadVersionOf(object.type) <= version) return object;
+  if (!EXPIRING_HASHES.includes(object.type) && readsType(version, object.type)) return object;
+  if (object.type === ARRAY) throw new UnsupportedType('arrays', 'Redis 8.8 or newer');
   const value = withoutExpired(decodeObject(object), nowMs);
   if (value === undefined) return undefined;
   const writer = new ByteWriter();
-  const type = writeFor(version, value, writer);
+  const type = writeFor(version, value, writer, nowMs);
   return { type, body: Buffer.from(writer.bytes()) };
+}
+
+function readsType(version: number, type: number): boolean {
+  return readsRdbVersion(version, payloadVersionOf(type));
 }
 
 function withoutExpired(value: RdbValue, nowMs: number): RdbValue | undefined {
@@ -75,7 +80,7 @@ function withoutExpired(value: RdbValue, nowMs: number): RdbValue | undefined {
 }
 
 /** Writes the value and returns its type. */
-function writeFor(version: number, value: RdbValue, writer: ByteWriter): number {
+function writeFor(version: number, value: RdbValue, writer: ByteWriter, nowMs: number): number {
   if (typeof value === 'string') {
     writeString(writer, value, false);
     return types.string;
@@ -97,15 +102,37 @@ function writeFor(version: number, value: RdbValue, writer: ByteWriter): number 
       }
       writeBinarySortedSet(writer, value, false);
       return types.sortedSet;
-    case 'stream': {
-      if (version < FIRST_WITH_STREAMS) throw new UnsupportedType('streams', 'Redis 5.0 or newer');
-      const counts = version >= FIRST_WITH_STREAM_COUNTS;
-      writeStream(writer, value, false, counts);
-      return counts ? types.stream : types.streamOfRedis5;
-    }
+    case 'stream':
+      return writeOlderStream(version, value, writer, nowMs);
     case 'vectorset':
       throw new UnsupportedType('vector sets', 'Redis 8');
   }
+}
+
+/** Type and generation, the newest first. */
+const streamFormats = [
+  [types.streamOfRedis86, 4],
+  [types.streamOfRedis72, 3],
+  [types.streamOfRedis70, 2],
+  [types.streamOfRedis5, 1],
+] as const;
+
+function writeOlderStream(version: number, stream: RdbStream, writer: ByteWriter, nowMs: number): number {
+  const format = streamFormats.find(([type]) => readsType(version, type));
+  if (format === undefined) throw new UnsupportedType('streams', 'Redis 5.0 or newer');
+  const [type, generation] = format;
+  if (stream.groups.some(({ released }) => released !== undefined))
+    throw new UnsupportedType('streams with entries that XNACK released', 'Redis 8.8 or newer');
+  if (type !== types.streamOfRedis86 && remembersMessages(stream, nowMs))
+    throw new UnsupportedType('streams with idempotent producers (XADD IDMP)', 'Redis 8.6 or newer');
+  writeStream(writer, stream, false, generation);
+  return type;
+}
+
+function remembersMessages({ idempotency }: RdbStream, nowMs: number): boolean {
+  if (idempotency === undefined) return false;
+  const sinceMs = nowMs - idempotency.seconds * 1000;
+  return idempotency.producers.some(({ messages }) => messages.some(({ id }) => id.ms > sinceMs));
 }
 
 function writeHash(version: number, hash: RdbHash, writer: ByteWriter): number {

@@ -3,7 +3,10 @@
  * SLOT_INFO, Valkey 9 for SLOT_IMPORT.
  */
 export const opcodes = {
-  /** Valkey 9: an incomplete slot migration: its name, then the slots being imported. Their keys follow. */
+  /**
+   * Valkey 9: an incomplete slot migration: its name, then the slots being imported. Their keys follow. Redis 8.6 has
+   * the same number for metadata that modules attach to a key, which is not read.
+   */
   slotImport: 243,
   /** Three lengths: slot, number of keys, number of keys with an expiry. Only a hint. */
   slotInfo: 244,

@@ -8,7 +8,7 @@ import { decoderOf, type RdbValue, readObject } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
 import { readString } from './strings.ts';
-import { byteOfType, typeOfByte } from './version.ts';
+import { byteOfType, familyOfVersion, typeOfByte } from './version.ts';
 
 /** A value's type number, as in rdbTypes, and its encoded bytes. */
 export interface RawObject {
@@ -37,7 +37,10 @@ export function payloadOf({ type, body }: RawObject): Buffer {
 export function objectOfPayload(payload: Buffer): RawObject | undefined {
   if (payload.length < 1 + FOOTER_BYTES) return undefined;
   const version = payload.readUInt16LE(payload.length - FOOTER_BYTES);
-  return { type: typeOfByte(payload[0] as number, version), body: payload.subarray(1, -FOOTER_BYTES) };
+  return {
+    type: typeOfByte(payload[0] as number, familyOfVersion(version)),
+    body: payload.subarray(1, -FOOTER_BYTES),
+  };
 }
 
 const SET = 2;

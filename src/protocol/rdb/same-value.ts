@@ -62,7 +62,10 @@ function partsOfVectorSet({ dimension, quantization, density, nodes }: RdbVector
   return [`${dimension} ${quantization} ${density}`, ...elements.sort()];
 }
 
-/** Skips deleted entries, which may still be in the nodes. */
+/**
+ * Skips deleted entries, which may still be in the nodes, and the idempotency of the entries, which each server
+ * forgets at its own time.
+ */
 function partsOfStream(stream: RdbStream): string[] {
   const { size, lastId, firstId, maxDeletedId, entriesAdded, groups } = stream;
   const parts = [`${size} ${entriesAdded} ${[lastId, firstId, maxDeletedId].map(idText).join(' ')}`];
@@ -72,7 +75,7 @@ function partsOfStream(stream: RdbStream): string[] {
   return [...parts, ...groups.map(groupText).sort()];
 }
 
-function groupText({ name, lastId, entriesRead, consumers, pending }: RdbStreamGroup): string {
+function groupText({ name, lastId, entriesRead, consumers, pending, released = [] }: RdbStreamGroup): string {
   const seen = consumers.map(({ name, seenAtMs, activeAtMs = seenAtMs }) => [name, seenAtMs, activeAtMs]);
   const waiting = [...pending]
     .sort((a, b) => compareIds(a.id, b.id))
@@ -82,7 +85,14 @@ function groupText({ name, lastId, entriesRead, consumers, pending }: RdbStreamG
       deliveredAtMs,
       deliveryCount,
     ]);
-  return JSON.stringify([name, idText(lastId), String(entriesRead), seen.map(String).sort(), waiting]);
+  return JSON.stringify([
+    name,
+    idText(lastId),
+    String(entriesRead),
+    seen.map(String).sort(),
+    waiting,
+    released.map(idText),
+  ]);
 }
 
 function idText({ ms, seq }: StreamId): string {

@@ -6,7 +6,7 @@ import type { ByteReader } from '../../core/bytes.ts';
 import { printableKey, RdbError } from './errors.ts';
 import type { RawObject } from './raw-object.ts';
 import { skipObject, unsupportedTypeName } from './skip.ts';
-import { type KeyFacts, RdbWalk } from './walk.ts';
+import { type KeyFacts, RdbWalk, type WalkOptions } from './walk.ts';
 
 export interface RdbKey extends KeyFacts {
   /** Latin1, one character per byte. */
@@ -22,16 +22,32 @@ export type RdbItem =
 
 export class RdbScanner {
   #items: RdbItem[] = [];
-  readonly #walk = new RdbWalk(
-    {
-      aux: () => {},
-      functionLibrary: (code) => this.#items.push({ kind: 'function', code }),
-      database: () => {},
-      keyCount: () => {},
-      value: (key, type, reader, facts) => this.#addKey(key, type, reader, facts),
-    },
-    { name: 'it', checksum: true },
-  );
+  #declaredKeys = 0;
+  readonly #walk: RdbWalk;
+
+  constructor(options: Pick<WalkOptions, 'anyVersion'> = {}) {
+    this.#walk = new RdbWalk(
+      {
+        aux: () => {},
+        functionLibrary: (code) => this.#items.push({ kind: 'function', code }),
+        database: () => {},
+        keyCount: (_, keys) => {
+          this.#declaredKeys += keys;
+        },
+        value: (key, type, reader, facts) => this.#addKey(key, type, reader, facts),
+      },
+      { name: 'it', checksum: true, ...options },
+    );
+  }
+
+  get hasUnknownVersion(): boolean {
+    return this.#walk.hasUnknownVersion;
+  }
+
+  /** Keys in the databases that were begun, according to the file. */
+  get declaredKeys(): number {
+    return this.#declaredKeys;
+  }
 
   /** The RDB version; 0 until the header is read. */
   get version(): number {

@@ -5,7 +5,8 @@
 import { type ByteReader, BytesError } from '../../core/bytes.ts';
 import { readLength, readLengthOrEncoding } from './lengths.ts';
 import { skipModulePart } from './modules.ts';
-import { rdbTypes } from './objects.ts';
+import { ARRAY, rdbTypes } from './objects.ts';
+import type { StreamGeneration } from './stream-reader.ts';
 import { byteOfType, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
 
 /** Called for each string. It must move the reader past the string. */
@@ -14,7 +15,7 @@ export type StringVisitor = (reader: ByteReader) => void;
 /** A single item; a count followed by that many repetitions of `each`; or items until `until` returns true. */
 type Piece =
   | ((reader: ByteReader, text: StringVisitor) => void)
-  | { readonly each: Pieces }
+  | { readonly each: Pieces; readonly count?: (reader: ByteReader) => number }
   | { readonly until: (reader: ByteReader, text: StringVisitor) => boolean };
 type Pieces = readonly Piece[];
 
@@ -68,24 +69,37 @@ const decimalScore: Piece = (reader) => {
   if (length < FIRST_SPECIAL_SCORE) reader.take(length);
 };
 
-/** Number of fields in each version of the stream format. */
-interface StreamForm {
-  /** Lengths after the entries: count and last id; since 7.0 also first id, last deleted id and entries added. */
-  readonly fields: number;
-  /** Lengths after the name of a group: last id; since 7.0 also entries read. */
-  readonly groupFields: number;
-  /** Seen time of a consumer; since 7.2 also its active time. */
-  readonly consumerTimes: number;
+/** stream-reader.ts names the parts. */
+function stream(generation: StreamGeneration): Pieces {
+  const lengths = (count: number): Pieces => Array<Piece>(count).fill(anyLength);
+  const since = (first: StreamGeneration, pieces: Pieces): Pieces => (generation >= first ? pieces : []);
+  const time = bytes(MILLISECONDS_BYTES);
+  const pending = { each: [bytes(STREAM_ID_BYTES), time, anyLength] };
+  const ids = { each: [bytes(STREAM_ID_BYTES)] };
+  const consumers = { each: [text, time, ...since(3, [time]), ids] };
+  const groups = {
+    each: [text, ...lengths(2), ...since(2, lengths(1)), pending, consumers, ...since(5, [ids])],
+  };
+  const producers = { each: [text, { each: [text, ...lengths(2)] }] };
+  const idempotency = [...lengths(2), producers, ...lengths(2)];
+  return [{ each: [text, text] }, ...lengths(3), ...since(2, lengths(5)), groups, ...since(4, idempotency)];
 }
 
-function stream({ fields, groupFields, consumerTimes }: StreamForm): Pieces {
-  const lengths = (count: number): Pieces => Array<Piece>(count).fill(anyLength);
-  const pending = { each: [bytes(STREAM_ID_BYTES + MILLISECONDS_BYTES), anyLength] };
-  const ids = { each: [bytes(STREAM_ID_BYTES)] };
-  const consumers = { each: [text, bytes(consumerTimes * MILLISECONDS_BYTES), ids] };
-  const groups = { each: [text, ...lengths(groupFields), pending, consumers] };
-  return [{ each: [text, text] }, ...lengths(fields), groups];
+/** Returns the number of elements. A flag follows it, and if that is set, the position of the last ARINSERT. */
+function arrayHeader(reader: ByteReader): number {
+  const count = readLength(reader);
+  if (readLength(reader) !== 0) readLength(reader);
+  return count;
 }
+
+const arrayTags = { string: 0, integer: 1, double: 2, shortString: 3 } as const;
+
+const arrayElement: Piece = (reader, visit) => {
+  const tag = readLength(reader);
+  if (tag === arrayTags.string || tag === arrayTags.shortString) visit(reader);
+  else if (tag === arrayTags.integer || tag === arrayTags.double) reader.take(8);
+  else throw new BytesError(`unknown tag ${tag} in an array`);
+};
 
 const single: Pieces = [text];
 const list: Pieces = [{ each: [text] }];
@@ -106,19 +120,22 @@ const layouts: ReadonlyMap<number, Layout> = new Map<number, Layout>([
   [12, { since: 2, pieces: single }],
   [13, { since: 4, pieces: single }],
   [14, { since: 7, pieces: list }],
-  [15, { since: 9, pieces: stream({ fields: 3, groupFields: 2, consumerTimes: 1 }) }],
+  [15, { since: 9, pieces: stream(1) }],
   [16, { since: 10, pieces: single }],
   [17, { since: 10, pieces: single }],
   // Quicklist nodes: container type, then a listpack or a plain element.
   [18, { since: 10, pieces: [{ each: [anyLength, text] }] }],
-  [19, { since: 10, pieces: stream({ fields: 8, groupFields: 3, consumerTimes: 1 }) }],
+  [19, { since: 10, pieces: stream(2) }],
   [20, { since: 11, pieces: single }],
-  [21, { since: 11, pieces: stream({ fields: 8, groupFields: 3, consumerTimes: 2 }) }],
+  [21, { since: 11, pieces: stream(3) }],
   // Hashes with field expiry: 22 and 23 of Redis 7.4's release candidates, then the final types.
   [22, { since: 12, pieces: [{ each: [anyLength, text, text] }] }],
   [23, { since: 12, pieces: single }],
   [24, { since: 12, pieces: [bytes(MILLISECONDS_BYTES), { each: [anyLength, text, text] }] }],
   [25, { since: 12, pieces: [bytes(MILLISECONDS_BYTES), text] }],
+  [26, { since: 13, pieces: stream(4) }],
+  [27, { since: 14, pieces: stream(5) }],
+  [ARRAY, { since: 14, pieces: [{ count: arrayHeader, each: [anyLength, arrayElement] }] }],
   [
     VALKEY_TYPES + 22,
     { since: VALKEY_RDB_VERSION, pieces: [{ each: [text, text, bytes(MILLISECONDS_BYTES)] }] },
@@ -167,7 +184,7 @@ export class ObjectWalk {
             outer: frame,
             pieces: piece.each,
             at: piece.each.length,
-            left: 1 + readLength(reader),
+            left: 1 + (piece.count ?? readLength)(reader),
           };
           frame.at++;
           frame = inner;

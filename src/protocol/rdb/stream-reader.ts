@@ -1,15 +1,28 @@
-/** Reads streams in RDB: types 15 (Redis 5), 19 (7.0) and 21 (7.2). Source: Redis rdb.c rdbLoadObject. */
+/**
+ * Reads streams in RDB: types 15 (Redis 5), 19 (7.0), 21 (7.2), 26 (8.6) and 27 (8.8). Source: Redis rdb.c
+ * rdbLoadObject, and payloads of the servers.
+ */
 import { type ByteReader, BytesError } from '../../core/bytes.ts';
 import { type Int64, narrow } from '../../core/int64.ts';
 import { compareIds, MAX_ID, MIN_ID, type StreamId, toUint64 } from '../text/stream-id.ts';
 import { readLength, readLength64 } from './lengths.ts';
-import type { RdbConsumer, RdbPendingEntry, RdbStream, RdbStreamGroup, RdbStreamNode } from './objects.ts';
+import type {
+  RdbConsumer,
+  RdbIdempotency,
+  RdbPendingEntry,
+  RdbStream,
+  RdbStreamGroup,
+  RdbStreamNode,
+} from './objects.ts';
 import { entriesUpTo } from './stream-counter.ts';
 import { readStreamNode } from './stream-nodes.ts';
 import { readBytes, readString } from './strings.ts';
 
-/** Version of the stream format: 2 added the number of entries ever added, 3 the active time of consumers. */
-export type StreamGeneration = 1 | 2 | 3;
+/**
+ * Version of the stream format: 2 added the number of entries ever added, 3 the active time of consumers, 4 idempotent
+ * producers, 5 released entries.
+ */
+export type StreamGeneration = 1 | 2 | 3 | 4 | 5;
 
 const ID_BYTES = 16;
 /** An unknown number of read entries. */
@@ -66,7 +79,26 @@ export function readStream(reader: ByteReader, generation: StreamGeneration): Rd
     names.add(group.name);
     groups.push(group);
   }
-  return { ...stream, groups };
+  return { ...stream, groups, ...(generation >= 4 && { idempotency: readIdempotency(reader) }) };
+}
+
+function readList<Item>(reader: ByteReader, readItem: () => Item): Item[] {
+  const items: Item[] = [];
+  for (let left = readLength(reader); left > 0; left--) items.push(readItem());
+  return items;
+}
+
+function readIdempotency(reader: ByteReader): RdbIdempotency {
+  return {
+    seconds: readLength(reader),
+    maxMessages: readLength(reader),
+    producers: readList(reader, () => ({
+      name: readString(reader),
+      messages: readList(reader, () => ({ name: readString(reader), id: readIdLengths(reader) })),
+    })),
+    added: readCount(reader),
+    duplicates: readCount(reader),
+  };
 }
 
 interface FoundNodes {
@@ -129,13 +161,15 @@ function readGroup(
     names.add(consumer.name);
     consumers.push(consumer);
   }
+  const released = generation >= 5 ? readOwned(reader, owners, '') : [];
+  if (released.length > 0 && !names.has('')) consumers.unshift({ name: '', seenAtMs: 0, activeAtMs: 0 });
   const pending: RdbPendingEntry[] = [];
   for (const { consumer, id, deliveredAtMs, deliveryCount } of owners.values()) {
     if (consumer === undefined) throw new BytesError('a pending entry without a consumer');
     pending.push({ id, consumer, deliveredAtMs, deliveryCount });
   }
   const entriesRead = counted === UNKNOWN ? undefined : counted;
-  return { name, lastId, entriesRead, consumers, pending };
+  return { name, lastId, entriesRead, consumers, pending, ...(released.length > 0 && { released }) };
 }
 
 /** Returns the entries in order of their ids, keyed by the 16 bytes of the id. */
@@ -164,12 +198,18 @@ function readConsumer(
   const name = readString(reader);
   const seenAtMs = readTimeMs(reader);
   const activeAtMs = generation >= 3 ? readTimeMs(reader) : seenAtMs;
-  for (let left = readLength(reader); left > 0; left--) {
+  readOwned(reader, owners, name);
+  return { name, seenAtMs, activeAtMs };
+}
+
+/** Reads ids of pending entries, and assigns these to a consumer. */
+function readOwned(reader: ByteReader, owners: ReadonlyMap<string, PendingOwner>, name: string): StreamId[] {
+  return readList(reader, () => {
     const owner = owners.get(reader.latin1(ID_BYTES));
     if (owner === undefined)
       throw new BytesError('a consumer with an entry that is not pending in its group');
     if (owner.consumer !== undefined) throw new BytesError('a pending entry with two consumers');
     owner.consumer = name;
-  }
-  return { name, seenAtMs, activeAtMs };
+    return owner.id;
+  });
 }

@@ -1,10 +1,11 @@
-/** Writes streams in RDB: type 19 (Redis 7.0) or 15 (Redis 5). Source: Redis rdb.c rdbSaveObject, rdbSaveStreamPEL. */
+/** Writes streams in RDB: the formats of Redis 5 to 8.6. Source: Redis rdb.c rdbSaveObject, rdbSaveStreamPEL. */
 import { ByteWriter } from '../../core/bytes.ts';
 import type { Int64 } from '../../core/int64.ts';
 import type { StreamId, Uint64 } from '../text/stream-id.ts';
 import { writeLength, writeLength64 } from './lengths.ts';
-import type { RdbPendingEntry, RdbStream, RdbStreamGroup } from './objects.ts';
+import type { RdbIdempotency, RdbPendingEntry, RdbStream, RdbStreamGroup } from './objects.ts';
 import { writeStreamNode } from './stream-nodes.ts';
+import type { StreamGeneration } from './stream-reader.ts';
 import { writeString } from './strings.ts';
 
 /** An unknown number of read entries. */
@@ -30,11 +31,13 @@ function byName<T extends { readonly name: string }>(items: readonly T[]): T[] {
   return [...items].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/**
- * Buffers the nodes, because their number comes first. `counts` adds the number of entries added and read, which
- * Redis 5 and 6 do not support.
- */
-export function writeStream(writer: ByteWriter, stream: RdbStream, compress: boolean, counts = true): void {
+/** Buffers the nodes, because their number comes first. Generation 4 needs a stream with `idempotency`. */
+export function writeStream(
+  writer: ByteWriter,
+  stream: RdbStream,
+  compress: boolean,
+  generation: Exclude<StreamGeneration, 5> = 2,
+): void {
   const nodes = new ByteWriter();
   const key = new ByteWriter(ID_BYTES);
   let count = 0;
@@ -49,19 +52,41 @@ export function writeStream(writer: ByteWriter, stream: RdbStream, compress: boo
   writer.raw(nodes.bytes());
   writeLength(writer, stream.size);
   writeIdLengths(writer, stream.lastId);
-  if (counts) {
+  if (generation >= 2) {
     writeIdLengths(writer, stream.firstId);
     writeIdLengths(writer, stream.maxDeletedId);
     writeCount(writer, stream.entriesAdded);
   }
   writeLength(writer, stream.groups.length);
-  for (const group of byName(stream.groups)) writeGroup(writer, group, compress, counts);
+  for (const group of byName(stream.groups)) writeGroup(writer, group, compress, generation);
+  if (generation >= 4 && stream.idempotency !== undefined) writeIdempotency(writer, stream.idempotency);
 }
 
-function writeGroup(writer: ByteWriter, group: RdbStreamGroup, compress: boolean, counts: boolean): void {
+function writeIdempotency(writer: ByteWriter, idempotency: RdbIdempotency): void {
+  writeLength(writer, idempotency.seconds);
+  writeLength(writer, idempotency.maxMessages);
+  writeLength(writer, idempotency.producers.length);
+  for (const producer of idempotency.producers) {
+    writeString(writer, producer.name, false);
+    writeLength(writer, producer.messages.length);
+    for (const { name, id } of producer.messages) {
+      writeString(writer, name, false);
+      writeIdLengths(writer, id);
+    }
+  }
+  writeCount(writer, idempotency.added);
+  writeCount(writer, idempotency.duplicates);
+}
+
+function writeGroup(
+  writer: ByteWriter,
+  group: RdbStreamGroup,
+  compress: boolean,
+  generation: StreamGeneration,
+): void {
   writeString(writer, group.name, compress);
   writeIdLengths(writer, group.lastId);
-  if (counts) writeCount(writer, group.entriesRead ?? UNKNOWN);
+  if (generation >= 2) writeCount(writer, group.entriesRead ?? UNKNOWN);
   const pendingOf = new Map<string, RdbPendingEntry[]>(group.consumers.map(({ name }) => [name, []]));
   writeLength(writer, group.pending.length);
   for (const entry of group.pending) {
@@ -71,9 +96,10 @@ function writeGroup(writer: ByteWriter, group: RdbStreamGroup, compress: boolean
     pendingOf.get(entry.consumer)?.push(entry);
   }
   writeLength(writer, group.consumers.length);
-  for (const { name, seenAtMs } of byName(group.consumers)) {
+  for (const { name, seenAtMs, activeAtMs = seenAtMs } of byName(group.consumers)) {
     writeString(writer, name, compress);
     writer.i64le(BigInt(seenAtMs));
+    if (generation >= 3) writer.i64le(BigInt(activeAtMs));
     const own = pendingOf.get(name) ?? [];
     writeLength(writer, own.length);
     for (const { id } of own) writeIdBytes(writer, id);

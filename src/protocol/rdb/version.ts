@@ -2,11 +2,14 @@
  * Defines which RDB versions are read and written, and distinguishes the type numbers of Redis and Valkey.
  * Source: RDB_VERSION in rdb.h of each release of Redis and Valkey.
  */
+import { newestRdbVersion, type ServerVersion } from '../text/releases.ts';
 
 /** The version of Redis 7.0, which can therefore read our files. */
 export const RDB_VERSION_WRITTEN = 10;
-/** The version of Redis 7.4 and 8.0. Redis 7.2 and Valkey 8 write 11. */
-export const RDB_VERSION_READ = 12;
+/** The version of Redis 7.2 and Valkey 8: the last one that both families read. */
+export const LAST_SHARED_VERSION = 11;
+/** The version of Redis 7.4 to 8.4: the last one whose values the bundled node can all hold. */
+export const REDIS_8_VERSION = 12;
 /** The version of Valkey 9.0 and 9.1. Valkey reserves 12 to 79 for Redis. */
 export const VALKEY_RDB_VERSION = 80;
 
@@ -23,7 +26,7 @@ export type ExpiringHashFormat = 'redis' | 'valkey';
 
 /** The RDB version of a file or payload with such a hash. */
 export const versionOfFormat: Readonly<Record<ExpiringHashFormat, number>> = {
-  redis: RDB_VERSION_READ,
+  redis: REDIS_8_VERSION,
   valkey: VALKEY_RDB_VERSION,
 };
 
@@ -47,13 +50,36 @@ export function versionInMagic(magic: string): number | undefined {
   return digits === null ? undefined : Number(digits[1] ?? digits[2]);
 }
 
-export function isVersionRead(version: number): boolean {
-  return (version >= 1 && version <= RDB_VERSION_READ) || version === VALKEY_RDB_VERSION;
+export type Family = ServerVersion['brand'];
+
+export function familyInMagic(magic: string): Family {
+  return magic.startsWith('VALKEY') ? 'valkey' : 'redis';
 }
 
-/** Returns the type for a type byte in a file or payload of this version. */
-export function typeOfByte(byte: number, version: number): number {
-  const isOwn = version >= VALKEY_RDB_VERSION && byte >= FIRST_OWN_TYPE && byte < FIRST_OPCODE;
+/** For payloads, which have no header. */
+export function familyOfVersion(version: number): Family {
+  return version >= VALKEY_RDB_VERSION ? 'valkey' : 'redis';
+}
+
+export function isKnownVersion(version: number, family: Family): boolean {
+  return version >= 1 && familyOfVersion(version) === family && version <= newestRdbVersion(family);
+}
+
+/** True if a server that writes version `own` reads data of `version`. */
+export function readsRdbVersion(own: number, version: number): boolean {
+  return (
+    version <= own && (version <= LAST_SHARED_VERSION || familyOfVersion(own) === familyOfVersion(version))
+  );
+}
+
+/** True if the bundled node accepts payloads of this version, and can follow a master that writes it. */
+export function isVersionOfBundledNode(version: number): boolean {
+  return (version >= 1 && version <= REDIS_8_VERSION) || version === VALKEY_RDB_VERSION;
+}
+
+/** Returns the type for a type byte in a file or payload of this family. */
+export function typeOfByte(byte: number, family: Family): number {
+  const isOwn = family === 'valkey' && byte >= FIRST_OWN_TYPE && byte < FIRST_OPCODE;
   return isOwn ? VALKEY_TYPES + byte : byte;
 }
 

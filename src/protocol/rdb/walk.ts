@@ -8,19 +8,23 @@
 import { ByteReader, BytesError, EndOfInputError } from '../../core/bytes.ts';
 import { keySlot, SLOT_COUNT } from '../slots/key-slot.ts';
 import { SlotSet } from '../slots/slot-set.ts';
+import { newestRdbVersion } from '../text/releases.ts';
 import { Crc64 } from './crc64.ts';
-import { RdbChecksumError, RdbError } from './errors.ts';
+import { printableKey, RdbChecksumError, RdbError, RdbUnknownContent } from './errors.ts';
 import { readLength } from './lengths.ts';
 import { skipModuleAux } from './modules.ts';
+import { rdbTypes } from './objects.ts';
 import { opcodes } from './opcodes.ts';
 import { type ObjectWalk, skipObject, walkOver } from './skip.ts';
 import { readString } from './strings.ts';
 import {
-  isVersionRead,
+  byteOfType,
+  type Family,
+  familyInMagic,
+  isKnownVersion,
   MAGIC_BYTES,
-  RDB_VERSION_READ,
+  REDIS_8_VERSION,
   typeOfByte,
-  VALKEY_RDB_VERSION,
   versionInMagic,
 } from './version.ts';
 
@@ -56,6 +60,8 @@ export interface WalkOptions {
   readonly name: 'the RDB' | 'it';
   /** Verify the checksum. A file without one (zero) is always accepted. */
   readonly checksum: boolean;
+  /** Read files of unknown versions, as far as their types and opcodes are known. */
+  readonly anyVersion?: boolean;
 }
 
 const FIRST_VERSION_WITH_CHECKSUM = 5;
@@ -71,6 +77,7 @@ export class RdbWalk {
    */
   #importing: SlotSet | undefined;
   #version = 0;
+  #family: Family = 'redis';
   #done = false;
   /** Buffer with the bytes of an incomplete item. Only the first #heldBytes are used. */
   #held: Buffer = Buffer.alloc(0);
@@ -95,6 +102,11 @@ export class RdbWalk {
   /** The RDB version; 0 until the header is read. */
   get version(): number {
     return this.#version;
+  }
+
+  /** True after the header of a version that no known release writes. */
+  get hasUnknownVersion(): boolean {
+    return this.#version !== 0 && !isKnownVersion(this.#version, this.#family);
   }
 
   /**
@@ -165,7 +177,7 @@ export class RdbWalk {
         itemStart = reader.offset;
         this.#valueAt = -1;
         if (this.#version === 0) this.#readMagic(reader);
-        else this.#readItem(reader, typeOfByte(reader.u8(), this.#version));
+        else this.#readItem(reader, typeOfByte(reader.u8(), this.#family));
         this.#measured = undefined;
       }
       return reader.offset;
@@ -197,12 +209,14 @@ export class RdbWalk {
   }
 
   #readMagic(reader: ByteReader): void {
-    const version = versionInMagic(reader.latin1(MAGIC_BYTES));
+    const magic = reader.latin1(MAGIC_BYTES);
+    const version = versionInMagic(magic);
     if (version === undefined)
       throw new RdbError(`${this.#options.name} does not begin with REDIS or VALKEY and a version`);
-    if (!isVersionRead(version))
+    this.#family = familyInMagic(magic);
+    if (version === 0 || !(this.#options.anyVersion === true || isKnownVersion(version, this.#family)))
       throw new RdbError(
-        `RDB version ${version} is not supported, only 1 to ${RDB_VERSION_READ} and ${VALKEY_RDB_VERSION} are`,
+        `RDB version ${version} is not supported, only 1 to ${newestRdbVersion('redis')} and ${newestRdbVersion('valkey')} are`,
       );
     this.#version = version;
   }
@@ -266,8 +280,10 @@ export class RdbWalk {
         this.#visitor.functionLibrary(readPreReleaseFunction(reader));
         break;
       case opcodes.slotImport:
-        if (this.#version < VALKEY_RDB_VERSION) throw new BytesError(`unknown opcode ${type}`);
-        this.#readSlotImport(reader);
+        if (this.#family === 'valkey') this.#readSlotImport(reader);
+        else if (this.#version <= REDIS_8_VERSION) throw new BytesError(`unknown opcode ${type}`);
+        else
+          throw new RdbUnknownContent(`${this.#options.name} has key metadata of a module (opcode ${type})`);
         break;
       default:
         this.#readKey(reader, type);
@@ -287,6 +303,8 @@ export class RdbWalk {
   }
 
   #readKey(reader: ByteReader, type: number): void {
+    if (!rdbTypes.has(type) && this.#version > REDIS_8_VERSION)
+      throw new RdbUnknownContent(`${this.#options.name} has the unknown ${describeUnknown(type, reader)}`);
     const key = readString(reader);
     const facts = this.#facts;
     this.#valueAt = reader.offset;
@@ -297,6 +315,12 @@ export class RdbWalk {
     facts.idleSeconds = -1;
     facts.frequency = -1;
   }
+}
+
+/** Types are numbered upwards from 0 and followed by a key, opcodes downwards from 255. */
+function describeUnknown(type: number, reader: ByteReader): string {
+  const byte = byteOfType(type);
+  return byte < 128 ? `type ${byte} at the key "${printableKey(readString(reader))}"` : `opcode ${byte}`;
 }
 
 function readMilliseconds(reader: ByteReader): number {

@@ -1,8 +1,9 @@
 /**
- * Recognises error replies and versions of servers, and lists how versions differ. Each entry names its source in
- * Redis or Valkey. test/protocol/text/server-replies.test.ts compares them with real servers.
+ * Recognises error replies and versions of servers, and explains the traits in releases.ts. Each entry names its
+ * source in Redis or Valkey. test/protocol/text/server-replies.test.ts compares them with real servers.
  */
 import type { InfoFields } from './info.ts';
+import { hasTrait, type ServerVersion } from './releases.ts';
 
 // Errors of any command, identified by their code (server.c createSharedObjects).
 
@@ -140,20 +141,31 @@ export function hasNoSuchDatabase(text: string): boolean {
 
 // Versions, from INFO server.
 
-export interface ServerVersion {
-  readonly brand: 'redis' | 'valkey';
-  readonly major: number;
-  readonly minor: number;
-}
+export type { ServerVersion };
 
 /** Valkey also reports the Redis version that it is compatible with; this returns its own. */
 export function versionText(info: InfoFields): string {
   return info.get('valkey_version') ?? info.get('redis_version') ?? '';
 }
 
-/** Formats the version for the operator: "Valkey 9.1.2". */
+/** What a server is, as in the view of a node. */
+export interface Server {
+  readonly version: string;
+  readonly brand?: ServerVersion['brand'] | undefined;
+  readonly isBundled?: boolean | undefined;
+}
+
+export function serverOf(info: InfoFields): Server {
+  return { version: versionText(info), brand: versionOf(info).brand, isBundled: isBundledNode(info) };
+}
+
+/** For the operator: "Valkey 9.1.2", "bundled node". */
+export function nameOfServer({ version, brand, isBundled }: Server): string {
+  return isBundled === true ? 'bundled node' : `${brand === 'valkey' ? 'Valkey' : 'Redis'} ${version}`;
+}
+
 export function brandedVersion(info: InfoFields): string {
-  return `${info.has('valkey_version') ? 'Valkey' : 'Redis'} ${versionText(info)}`;
+  return nameOfServer(serverOf(info));
 }
 
 /** Only the bundled node uses libuv. It reports the version of Redis that it resembles. */
@@ -169,13 +181,7 @@ export function versionOf(info: InfoFields): ServerVersion {
 }
 
 /** Parses "9.1.2". */
-export function versionFrom({
-  version,
-  brand = 'redis',
-}: {
-  readonly version: string;
-  readonly brand?: ServerVersion['brand'] | undefined;
-}): ServerVersion {
+export function versionFrom({ version, brand = 'redis' }: Server): ServerVersion {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return { brand, major, minor };
 }
@@ -185,32 +191,31 @@ export function versionFrom({
  * the bundled node.
  */
 export function replicatesSetSlot(info: InfoFields): boolean {
-  const { brand, major } = versionOf(info);
-  return (brand === 'valkey' && major >= 8) || isBundledNode(info);
+  return hasTrait(versionOf(info), 'replicates-setslot') || isBundledNode(info);
 }
 
 /**
  * A replica that was moved to another shard reports the offset of its former master until it is synchronised. Valkey 8
  * reports 0 (valkey replication.c, replicationSetPrimary). Observed on Redis 7.0 and 8.0.
  */
-export function keepsForeignOffset({ brand, major }: ServerVersion): boolean {
-  return brand === 'redis' || major < 8;
+export function keepsForeignOffset(version: ServerVersion): boolean {
+  return hasTrait(version, 'keeps-foreign-offset');
 }
 
 /**
  * Since 7.2, a node that executed CLUSTER FORGET adds the forgotten node to every packet for 60 s, so that all other
  * nodes forget it too (cluster_legacy.c writePingExtensions). Observed on Redis 8.0, Valkey 8.1 and 9.1.
  */
-export function gossipsForgottenNodes({ brand, major, minor }: ServerVersion): boolean {
-  return brand === 'valkey' || major > 7 || (major === 7 && minor >= 2);
+export function gossipsForgottenNodes(version: ServerVersion): boolean {
+  return hasTrait(version, 'gossips-forgotten-nodes');
 }
 
 /**
  * Before 6.2, a manual failover does not start if the master has never written anything (cluster.c, mf_master_offset
  * 0).
  */
-export function handsOverOnlyWrites({ brand, major, minor }: ServerVersion): boolean {
-  return brand === 'redis' && (major < 6 || (major === 6 && minor < 2));
+export function handsOverOnlyWrites(version: ServerVersion): boolean {
+  return hasTrait(version, 'hands-over-only-writes');
 }
 
 /**
@@ -218,32 +223,32 @@ export function handsOverOnlyWrites({ brand, major, minor }: ServerVersion): boo
  * the slot. Its new epoch then wins against the real owner, which deletes its keys (valkey cluster_legacy.c
  * clusterUpdateSlotsConfigWith).
  */
-export function takesUnclaimedImports({ brand, major }: ServerVersion): boolean {
-  return brand === 'valkey' && major >= 8;
+export function takesUnclaimedImports(version: ServerVersion): boolean {
+  return hasTrait(version, 'takes-unclaimed-imports');
 }
 
 /**
  * A node that takes ownership of a slot broadcasts it at once (cluster.c clusterCommand, clusterBroadcastPong). On
  * Redis 6.0, other nodes only learn it from its next PING, up to a second later.
  */
-export function announcesTakenSlots({ major }: ServerVersion): boolean {
-  return major >= 7;
+export function announcesTakenSlots(version: ServerVersion): boolean {
+  return hasTrait(version, 'announces-taken-slots');
 }
 
 /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see clear-doubts.ts. */
-export function doubtsSlotOwners({ brand, major, minor }: ServerVersion): boolean {
-  return brand === 'redis' && major === 7 && minor === 0;
+export function doubtsSlotOwners(version: ServerVersion): boolean {
+  return hasTrait(version, 'doubts-slot-owners');
 }
 
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
-export function takesInfoSections({ major }: ServerVersion): boolean {
-  return major >= 7;
+export function takesInfoSections(version: ServerVersion): boolean {
+  return hasTrait(version, 'info-sections');
 }
 
-/** The first versions with atomic slot migration, and the command that lists the migrations. */
+/** The command that lists atomic slot migrations. */
 export const migrationLists = {
-  valkey: { major: 9, minor: 0, command: ['CLUSTER', 'GETSLOTMIGRATIONS'] },
-  redis: { major: 8, minor: 4, command: ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'] },
+  valkey: { command: ['CLUSTER', 'GETSLOTMIGRATIONS'] },
+  redis: { command: ['CLUSTER', 'MIGRATION', 'STATUS', 'ALL'] },
 } as const;
 
 // Errors of a slot migration, from its field "message" (valkey cluster_migrateslots.c). For errors in the replies of
@@ -274,19 +279,6 @@ export function isPermanentRefusal(text: string): boolean {
 /** The target took ownership after the source had started to accept writes again. */
 export function mayHaveLostWrites(text: string): boolean {
   return /lost writes/.test(text);
-}
-
-/**
- * The newest version of DUMP payloads that RESTORE accepts (RDB_VERSION in rdb.h). Valkey 9 accepts up to 11, and its
- * own 80, but not Redis's 12. Newer servers are treated like the latest one listed here.
- */
-export function payloadVersionTakenBy({ brand, major, minor }: ServerVersion): number {
-  if (brand === 'valkey') return major >= 9 ? 80 : 11;
-  if (major >= 8 || (major === 7 && minor >= 4)) return 12;
-  if (major === 7) return minor >= 2 ? 11 : 10;
-  if (major >= 5) return 9;
-  if (major === 4) return 8;
-  return major === 3 && minor >= 2 ? 7 : 6;
 }
 
 /**

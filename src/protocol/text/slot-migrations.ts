@@ -5,6 +5,7 @@
  */
 import type { SlotRange } from '../slots/slot-set.ts';
 import { type InfoFields, infoNumber } from './info.ts';
+import { hasTrait } from './releases.ts';
 import { migrationLists, type ServerVersion } from './server-replies.ts';
 
 export interface SlotMigration {
@@ -28,9 +29,7 @@ export interface SlotMigration {
 
 /** Returns the command that lists migrations, or undefined if the server has none. */
 export function migrationList(version: ServerVersion): readonly string[] | undefined {
-  const { major, minor, command } = migrationLists[version.brand];
-  const isNewEnough = version.major > major || (version.major === major && version.minor >= minor);
-  return isNewEnough ? command : undefined;
+  return hasTrait(version, 'atomic-migration') ? migrationLists[version.brand].command : undefined;
 }
 
 /** States of a Valkey export before and after it sends the snapshot with the keys. */

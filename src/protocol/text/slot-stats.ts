@@ -2,13 +2,16 @@
  * Parses replies of CLUSTER SLOT-STATS: keys, processor time and traffic of each slot. Valkey 8.0 and Redis 8.2 introduced
  * the command. Source: valkey cluster_slot_stats.c, https://redis.io/commands/cluster-slot-stats.
  */
+import { hasTrait, type ServerVersion } from './releases.ts';
 
 export interface SlotStats {
   readonly slot: number;
-  /** Totals since the slot came to the node or CONFIG RESETSTAT; undefined while cluster-slot-stats-enabled is off. */
-  readonly load: SlotCounters | undefined;
+  /** Totals since the slot came to the node or CONFIG RESETSTAT. */
+  readonly load: SlotCounters;
+  readonly countsMemory: boolean;
 }
 
+/** A counter that is off is NaN, so that no sum takes it for zero. */
 export interface SlotCounters {
   /** Microseconds of processor time spent on commands for the slot. */
   readonly cpuUsec: number;
@@ -25,8 +28,19 @@ export function parseSlotStats(reply: unknown): SlotStats[] {
     const fields = new Map<string, number>();
     for (let at = 0; at + 1 < entry[1].length; at += 2)
       fields.set(String(entry[1][at]).toLowerCase(), Number(entry[1][at + 1]));
-    const cpuUsec = fields.get('cpu-usec');
-    const networkBytes = (fields.get('network-bytes-in') ?? 0) + (fields.get('network-bytes-out') ?? 0);
-    return { slot: Number(entry[0]), load: cpuUsec === undefined ? undefined : { cpuUsec, networkBytes } };
+    const counter = (name: string): number => fields.get(name) ?? Number.NaN;
+    const load = {
+      cpuUsec: counter('cpu-usec'),
+      networkBytes: counter('network-bytes-in') + counter('network-bytes-out'),
+    };
+    return { slot: Number(entry[0]), load, countsMemory: fields.has('memory-bytes') };
   });
+}
+
+/**
+ * The value of cluster-slot-stats-enabled that turns on the load counters of a running server. Since Redis 8.6 it
+ * lists counters; "yes" includes that of memory, which can only be turned on at the start.
+ */
+export function settingForLoad(version: ServerVersion, countsMemory: boolean): string {
+  return hasTrait(version, 'names-slot-counters') && !countsMemory ? 'cpu net' : 'yes';
 }

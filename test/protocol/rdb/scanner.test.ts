@@ -287,7 +287,7 @@ describe('RdbScanner', () => {
       expect(readModuleName(new ByteReader(body))).toBe('ReJSON-RL');
     }
     expect(() => scan(fileOf((writer) => writer.u8(6).u8(1).u8(65)))).toThrow('cannot be restored');
-    expect(() => scan(fileOf(() => {}, 13))).toThrow('RDB version 13 is not supported');
+    expect(() => scan(fileOf(() => {}, 15))).toThrow('RDB version 15 is not supported');
   });
 
   it('returns a large value from many chunks in linear time', () => {

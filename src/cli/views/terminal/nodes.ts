@@ -7,6 +7,8 @@ import {
   replicasOf,
   type Topology,
 } from '../../../cluster/topology.ts';
+import { shortVersion } from '../../../cluster/versions.ts';
+import { nameOfServer } from '../../../protocol/text/server-replies.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
 import { byMaster, stateOf } from '../node-table.ts';
@@ -42,7 +44,7 @@ export function nodeLines(
       { head: 'ranges', cells: cells(({ slots }) => shortRanges(slots, 2)), spare: 1 },
       {
         head: 'version',
-        cells: cells(({ view }) => (versionsIn(topology).length > 1 ? (view?.version ?? '') : '')),
+        cells: cells(({ view }) => (versionsIn(topology).length > 1 ? (shortVersion(view) ?? '') : '')),
         spare: 2,
       },
       { head: 'epoch', cells: cells(({ configEpoch }) => String(configEpoch)), align: 'right', spare: 3 },
@@ -98,7 +100,7 @@ export function infoLines(topology: Topology, session: Session): string[] {
 /** Versions of the reachable nodes, such as "Redis 7.0.15". */
 function versionsIn({ nodes }: Topology): string[] {
   const found = nodes.flatMap(({ view }) =>
-    view === undefined ? [] : `${view.brand === 'valkey' ? 'Valkey' : 'Redis'} ${view.version}`,
+    view === undefined ? [] : view.isBundled ? 'bundled nodes' : nameOfServer(view),
   );
   return [...new Set(found)].sort();
 }

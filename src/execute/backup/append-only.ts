@@ -1,0 +1,146 @@
+/**
+ * Recognises append only files, so that a restore never takes their snapshot for the whole data. The commands after
+ * the snapshot need a server to replay them; the refusal has the shell commands for that.
+ */
+import { open, readdir, readFile, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { TribError } from '../../core/errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
+import { shellWord } from '../../core/shell-words.ts';
+import { splitArgs } from '../../protocol/resp/split-args.ts';
+
+export interface AppendOnly {
+  /** Path without the endings of manifest and parts: "/data/appendonlydir/appendonly.aof". */
+  readonly stem: string;
+  /** Paths in the order in which a server loads them. */
+  readonly parts: readonly string[];
+  readonly hasManifest: boolean;
+}
+
+const partEnding = /\.(\d+)\.(?:base\.rdb|base\.aof|incr\.aof)$/;
+const manifestEnding = /\.manifest$/;
+/** The auxiliary fields of a snapshot are within this many bytes. */
+const headBytes = 512;
+
+export function stemOf(path: string): string {
+  return path.replace(partEnding, '').replace(manifestEnding, '');
+}
+
+/** The append only files in a folder. */
+async function appendOnlyIn(dir: string): Promise<AppendOnly[]> {
+  const names = await readdir(dir).catch(() => []);
+  const paths = names
+    .filter((name) => !name.startsWith('temp-') && (stemOf(name) !== name || name.endsWith('.aof')))
+    .map((name) => join(dir, name));
+  const found = await Promise.all(
+    [...new Set(paths.map(stemOf))].map(async (stem) => {
+      const hasManifest = paths.includes(`${stem}.manifest`);
+      const parts = hasManifest ? await partsInManifest(`${stem}.manifest`) : [];
+      if (parts.length > 0) return { stem, parts, hasManifest };
+      const own = paths.filter((path) => stemOf(path) === stem && !manifestEnding.test(path));
+      return { stem, parts: own.sort((a, b) => placeOf(a) - placeOf(b)), hasManifest: false };
+    }),
+  );
+  return found.filter(({ parts }) => parts.length > 0);
+}
+
+/** Those in the data folder of a server, which has them in a subfolder since Redis 7.0. */
+export async function appendOnlyOfServer(dir: string): Promise<AppendOnly[]> {
+  const names = await readdir(dir).catch(() => []);
+  const below = await Promise.all(names.map((name) => appendOnlyIn(join(dir, name))));
+  return [...(await appendOnlyIn(dir)), ...below.flat().filter(({ stem, parts }) => parts.at(-1) !== stem)];
+}
+
+function placeOf(part: string): number {
+  return part.endsWith('.incr.aof') ? Number(partEnding.exec(part)?.[1]) : 0;
+}
+
+/** Lines are "file NAME seq 1 type b", with b for the base, i for increments and h for files that were replaced. */
+async function partsInManifest(manifest: string): Promise<string[]> {
+  const text = await readFile(manifest, 'latin1').catch((error: unknown) => {
+    throw new TribError('failed', `Cannot read ${manifest}: ${reasonOf(error)}.`);
+  });
+  const lines = text.split('\n').map((line) => splitArgs(line) ?? []);
+  const field = (words: readonly string[], name: string): string =>
+    Buffer.from(words.find((_, at) => at % 2 === 1 && words[at - 1] === name) ?? '', 'latin1').toString();
+  return ['b', 'i']
+    .flatMap((type) => lines.filter((words) => field(words, 'type') === type))
+    .map((words) => join(dirname(manifest), basename(field(words, 'file'))));
+}
+
+/**
+ * The RDB file with all data of an append only file, which exists if nothing was written after its last rewrite.
+ * Throws a TribError ("unsafe") otherwise.
+ */
+export async function wholeSnapshotOf({ stem, parts, hasManifest }: AppendOnly): Promise<string> {
+  const [base = stem, ...increments] = parts;
+  // Before Redis 7.0 it is one file. Its verification shows whether commands follow the snapshot.
+  if (base === stem && increments.length === 0) return base;
+  const [, ...sizes] = await Promise.all(parts.map(sizeOfPart));
+  if (!hasManifest && (increments.length === 0 || placeOf(base) > 0))
+    throw incomplete(`${base} is only a part of an append only file, and its manifest is missing.`);
+  if (hasManifest && base.endsWith('.rdb') && sizes.every((size) => size === 0)) return base;
+  throw needsReplay(stem, parts);
+}
+
+async function sizeOfPart(part: string): Promise<number> {
+  try {
+    return (await stat(part)).size;
+  } catch (error) {
+    throw incomplete(`Cannot read ${part}, a part of the append only file: ${reasonOf(error)}.`);
+  }
+}
+
+function incomplete(message: string): TribError {
+  return new TribError('unsafe', message, {
+    hint: 'Nothing was restored. Give the folder with all parts. If they are lost, copy the base file to dump.rdb in a new folder and restore that: it lacks the writes since the last rewrite.',
+  });
+}
+
+/** True if the file begins with a command, or with a snapshot that its server has marked as the start of such a file. */
+export async function beginsAppendOnly(file: string): Promise<boolean> {
+  const handle = await open(file).catch(() => undefined);
+  if (handle === undefined) return false;
+  try {
+    const head = (await handle.read(Buffer.alloc(headBytes), 0, headBytes, 0)).buffer.latin1Slice();
+    const marks = ['\xfa\x08aof-base\xc0\x01', '\xfa\x0caof-preamble\xc0\x01'];
+    return /^(?:\*|#TS:)\d+\r\n/.test(head) || marks.some((mark) => head.includes(mark));
+  } catch {
+    // The verification reports files that cannot be read.
+    return false;
+  } finally {
+    await handle.close();
+  }
+}
+
+export function needsReplay(stem: string, parts: readonly string[]): TribError {
+  return new TribError(
+    'unsafe',
+    `${stem} is an append only file (AOF) with commands that only a server can replay.`,
+    {
+      hint: `Nothing was restored. ${howToConvert(parts)}`,
+    },
+  );
+}
+
+export function hasBoth(snapshot: string, { stem, parts }: AppendOnly): TribError {
+  return new TribError(
+    'unsafe',
+    `${snapshot} may lack writes that are in the append only file (AOF) ${stem}.`,
+    {
+      hint: `Nothing was restored. To restore only the snapshot, name that file instead of its folder.\n${howToConvert(parts)}`,
+    },
+  );
+}
+
+/** Servers of all versions load the parts as one file. This one has no TCP port and works on a copy. */
+function howToConvert(parts: readonly string[]): string {
+  return [
+    'To convert the AOF, run this with the server and modules that wrote it:',
+    `  d=$(mktemp -d) && mkdir "$d/aof" && cat ${parts.map(shellWord).join(' ')} > "$d/aof/appendonly.aof" && {`,
+    '    redis-server --dir "$d/aof" --appendonly yes --port 0 --unixsocket "$d/s" --save "" &',
+    '    while sleep 1 && kill -0 $! && ! redis-cli -s "$d/s" save | grep -x OK; do :; done',
+    '    kill $! && mv "$d/aof/dump.rdb" "$d"; }',
+    'Then run: trib restore "$d/dump.rdb" HOST:PORT',
+  ].join('\n');
+}

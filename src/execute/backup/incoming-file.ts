@@ -1,0 +1,64 @@
+/**
+ * Verifies an RDB file while a backup receives it. It is parsed as a restore would parse it; if it has something that
+ * this version of trib does not know, its checksum decides.
+ */
+import { createReadStream } from 'node:fs';
+import { RdbChecksumError, RdbError, RdbUnknownContent } from '../../protocol/rdb/errors.ts';
+import { RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
+import { RdbScanner } from '../../protocol/rdb/scanner.ts';
+
+export interface Verification {
+  readonly rdbVersion: number;
+  /** Keys in all databases; for a file that could not be parsed, as it states them. */
+  readonly keys: number;
+  /** For a file in an unknown format: how far it was verified, and how to load it. */
+  readonly warning?: string;
+}
+
+export const howToLoadUnknown =
+  'Use a newer trib, or start a server of the version that wrote the file with a copy of it as dump.rdb and run trib import from there.';
+
+/** True if the error may come from a newer format rather than from damage. */
+export function isUnknownFormat(error: unknown, scanner: RdbScanner): error is RdbError {
+  if (error instanceof RdbUnknownContent) return true;
+  return scanner.hasUnknownVersion && error instanceof RdbError && !(error instanceof RdbChecksumError);
+}
+
+export class IncomingFile {
+  readonly #scanner = new RdbScanner({ anyVersion: true });
+  #keys = 0;
+  /** Why parsing has stopped. */
+  #unknown: string | undefined;
+
+  /** Throws RdbError. */
+  feed(piece: Buffer): void {
+    this.#parse(() => {
+      for (const { kind } of this.#scanner.feed(piece)) if (kind === 'key') this.#keys++;
+    });
+  }
+
+  /** `path` has all pieces. Throws RdbError. */
+  async end(path: string): Promise<Verification> {
+    this.#parse(() => this.#scanner.end());
+    const { version: rdbVersion, hasUnknownVersion, declaredKeys } = this.#scanner;
+    if (this.#unknown === undefined) {
+      const warning = `RDB version ${rdbVersion} is newer than this trib. The file was verified to its end and has only known types, so trib restore can load it.`;
+      return { rdbVersion, keys: this.#keys, ...(hasUnknownVersion && { warning }) };
+    }
+    const checksum = new RdbFileChecksum();
+    for await (const chunk of createReadStream(path)) checksum.feed(chunk);
+    if (!checksum.end()) throw new RdbError(`${this.#unknown}, and no checksum (rdbchecksum is off)`);
+    const warning = `Only the checksum of this file of RDB version ${rdbVersion} was verified: ${this.#unknown}. This trib cannot restore it. ${howToLoadUnknown}`;
+    return { rdbVersion, keys: Math.max(this.#keys, declaredKeys), warning };
+  }
+
+  #parse(work: () => void): void {
+    if (this.#unknown !== undefined) return;
+    try {
+      work();
+    } catch (error) {
+      if (!isUnknownFormat(error, this.#scanner)) throw error;
+      this.#unknown = error.message;
+    }
+  }
+}
