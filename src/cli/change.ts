@@ -7,10 +7,13 @@ import { play } from './play.ts';
 import type { Session } from './session.ts';
 import type { Operation } from './views/view.ts';
 
-/** Values of `changeFlags` in flags.ts. */
+/** Values of `changeFlags` and `guardFlags` in flags.ts. */
 export interface ChangeFlags {
   readonly yes: boolean;
   readonly 'dry-run': boolean;
+  readonly 'allow-eviction'?: boolean | undefined;
+  readonly 'ignore-lagging-replicas'?: boolean | undefined;
+  readonly 'replica-timeout'?: number | undefined;
   readonly plan?: string | undefined;
   /** Maximum time for nodes to discover each other and agree, in milliseconds. */
   readonly 'join-timeout'?: number | undefined;
@@ -49,6 +52,9 @@ export async function runChange(
     (options) =>
       begin({
         ...options,
+        allowEviction: flags['allow-eviction'],
+        ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
+        replicaTimeoutMs: flags['replica-timeout'],
         dryRun: flags['dry-run'],
         ...(flags['join-timeout'] === undefined ? {} : { joinTimeoutMs: flags['join-timeout'] }),
       }),

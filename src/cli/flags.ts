@@ -51,3 +51,27 @@ export const planFlags = {
     helpValue: 'FILE',
   }),
 };
+
+/** For commands that give a node keys or make it a master. */
+export const evictionFlags = {
+  'allow-eviction': boolean({
+    summary: 'Proceed although a node will evict keys or exceed its maxmemory.',
+    helpGroup: 'SAFETY',
+  }),
+};
+
+/** For commands that write keys to masters; change.ts reads them. */
+export const guardFlags = {
+  ...evictionFlags,
+  'replica-timeout': wholeNumber({
+    summary: 'Stop if the replicas of a target stay behind for this long; 30000 by default.',
+    helpGroup: 'SAFETY',
+    helpValue: 'MS',
+    min: 1,
+    max: 86_400_000,
+  }),
+  'ignore-lagging-replicas': boolean({
+    summary: 'Do not wait for the replicas of a target; if it fails, the keys that they lack are lost.',
+    helpGroup: 'SAFETY',
+  }),
+};

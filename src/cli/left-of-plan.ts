@@ -56,6 +56,7 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
       const owned = SlotSet.fromRanges(nodeById(topology, step.target.id)?.slots ?? []);
       return [...SlotSet.fromRanges(step.slots)].every((slot) => owned.has(slot) && !doubtful.has(slot));
     }
+    case 'roll-back':
     case 'open-slots':
     case 'close-slots':
     case 'close-on-replica':

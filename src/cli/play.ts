@@ -2,6 +2,7 @@
  * Runs an operation and shows it: passes events to the view and signals and keys to the operation, and sets the exit
  * code. If the operation ends early, the output says what is left and how to continue.
  */
+
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
 import type { Finished, TribEvent } from '../execute/events.ts';
@@ -13,8 +14,10 @@ import { Interrupts } from './interrupts.ts';
 import { Journal } from './journal.ts';
 import { PaceKeys } from './pace-keys.ts';
 import { writePlan } from './plan-store.ts';
+import { withFields } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import type { Session } from './session.ts';
+import { accountNotes, preflightNotes } from './views/safety-notes.ts';
 import { type Operation, viewFor } from './views/view.ts';
 
 export interface PlayOptions {
@@ -94,6 +97,10 @@ export async function play(
         howToGoOn = [record.whatIsLeft(event.left), ...record.howToGoOn(event.left)];
       } else if (event.type === 'finished' && session.isTerminal) {
         view.show({ ...event, tookMs: Math.max(0, event.tookMs - answerMs) });
+      } else if (event.type === 'preflight' && session.mode === 'human') {
+        for (const each of preflightNotes(event, dryRun)) view.show(each);
+      } else if (event.type === 'accounted' && session.mode === 'human') {
+        for (const each of accountNotes(event)) view.show(each);
       } else view.show(event);
     }
     view.pause();
@@ -104,7 +111,7 @@ export async function play(
       journal.remove(kept);
   } catch (error) {
     view.pause();
-    throw record.explain(error);
+    throw withFields(record.explain(error), view.reports);
   } finally {
     view.pause();
     keys?.stop();

@@ -10,6 +10,16 @@ export interface Failure {
   readonly code: ErrorCode;
   readonly message: string;
   readonly hint: string | undefined;
+  /** Further fields of the JSON document. */
+  readonly fields?: object | undefined;
+}
+
+const fieldsOfErrors = new WeakMap<TribError, object | undefined>();
+
+/** Returns the error, whose JSON document then has these fields too. */
+export function withFields(error: unknown, fields: object | undefined): unknown {
+  if (error instanceof TribError) fieldsOfErrors.set(error, fields);
+  return error;
 }
 
 /** Converts a thrown value to a failure and removes `secrets` from its texts. */
@@ -17,7 +27,12 @@ export function failureOf(error: unknown, secrets: readonly string[]): Failure {
   const clean = (text: string): string => escapeControls(redact(text, secrets));
   if (error instanceof TribError) {
     const { code, message, hint } = error;
-    return { code, message: clean(message), hint: hint === undefined ? undefined : clean(hint) };
+    return {
+      code,
+      message: clean(message),
+      hint: hint === undefined ? undefined : clean(hint),
+      fields: fieldsOfErrors.get(error),
+    };
   }
   // inquirer throws this after Ctrl-C in a prompt.
   if (error instanceof Error && error.name === 'ExitPromptError') {
@@ -31,7 +46,8 @@ export async function reportFailure(failure: Failure, mode: OutputMode): Promise
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
   const data = { code: failure.code, exitCode, message: failure.message, hint: failure.hint };
-  if (mode === 'json') process.stdout.write(`${JSON.stringify({ ok: false, error: data }, undefined, 2)}\n`);
+  if (mode === 'json')
+    process.stdout.write(`${JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2)}\n`);
   else if (mode === 'events') {
     const { eventHead } = await import('./views/data.ts');
     process.stdout.write(`${JSON.stringify({ ...eventHead(), type: 'failed', ...data })}\n`);

@@ -101,6 +101,7 @@ export class RunRecord {
     const plan = this.#plan;
     if (!(error instanceof TribError) || plan === undefined || !this.#began) return error;
     const { left } = this;
+    if (left.length === 0) return error;
     const hint = [
       error.hint,
       ...this.#howToReplace(error, plan),

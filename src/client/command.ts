@@ -68,6 +68,23 @@ export function nameOf(command: Command): string {
   return /^(CLUSTER|CONFIG|CLIENT|ACL|SCRIPT)$/.test(word) ? `${word} ${String(sub).toUpperCase()}` : word;
 }
 
+const echoedArguments = /,? with args beginning with:.*/s;
+const beforeSecret = /^(?:auth2?|setuser|requirepass|(?:master|primary)auth|.*-pass)$/i;
+
+/**
+ * The reply to an unknown command repeats its arguments and may cut them inside a password, which a search for the
+ * password would then miss. Removes them if the command carries one.
+ */
+export function withoutSecrets(commands: readonly Command[], replies: readonly Reply[]): Reply[] {
+  return replies.map((reply, index) =>
+    reply instanceof ReplyError &&
+    echoedArguments.test(reply.message) &&
+    commands[index]?.some((arg) => beforeSecret.test(String(arg)))
+      ? new ReplyError(reply.message.replace(echoedArguments, ''))
+      : reply,
+  );
+}
+
 /** Converts an error reply into an error for the operator. */
 export function refusal(address: Address, command: Command, error: ReplyError): TribError {
   const message = `${formatAddress(address)} refused ${nameOf(command)}: ${error.message}`;

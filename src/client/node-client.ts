@@ -2,6 +2,7 @@
  * Sends commands to one node. Connects and authenticates when needed, and reconnects after a failure. A command whose
  * reply was lost is only repeated if the caller marks it as repeatable.
  */
+
 import { isIP } from 'node:net';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
@@ -13,7 +14,7 @@ import {
   isSentinelInfo,
   needsNoPassword,
 } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from './command.ts';
+import { type Command, ConnectionLost, type Reply, ReplyError, refusal, withoutSecrets } from './command.ts';
 import { Connection } from './connection.ts';
 import type { TlsSettings } from './tls.ts';
 
@@ -144,7 +145,7 @@ export class NodeClient {
       try {
         const replies = await (await this.connect(timeoutMs)).send(commands, timeoutMs);
         this.#hasReplied = true;
-        return replies;
+        return withoutSecrets(commands, replies);
       } catch (error) {
         // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
         // wrong.

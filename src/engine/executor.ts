@@ -3,7 +3,6 @@
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { TribError } from '../core/errors.ts';
 import { channel } from '../execute/channel.ts';
 import { Interrupted, type StepContext } from '../execute/context.ts';
@@ -37,6 +36,7 @@ import { replicate } from '../steps/replicate/run.ts';
 import { reset } from '../steps/reset/run.ts';
 import { loadFunctions } from '../steps/restore-files/load-functions.ts';
 import { restoreFiles } from '../steps/restore-files/run.ts';
+import { rollBack } from '../steps/roll-back/run.ts';
 import { setConfigEpoch } from '../steps/set-config-epoch/run.ts';
 import { setNodeTimeout } from '../steps/set-node-timeout/run.ts';
 import { waitReplicaSync } from '../steps/wait-replica-sync/run.ts';
@@ -49,19 +49,11 @@ type Outcome = 'done' | 'already';
 /** Limit for one step. */
 const mostFailovers = 5;
 
-export interface Executed {
-  /** Steps left after an interruption; undefined if all are done. */
-  readonly left: readonly Step[] | undefined;
-}
-
 /**
  * Yields events. When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are
  * always restored.
  */
-export async function* execute(
-  plan: Plan,
-  base: Omit<StepContext, 'emit'>,
-): AsyncGenerator<TribEvent, Executed> {
+export async function* execute(plan: Plan, base: Omit<StepContext, 'emit'>): AsyncGenerator<TribEvent, void> {
   const pieces = inPieces(plan.steps);
   const changed = new TemporarySettings();
   const masters = new MasterTracker(plan, base);
@@ -71,14 +63,14 @@ export async function* execute(
       const steps = group.map(({ step }) => step);
       changed.begin(steps);
       const leftOfGroup = yield* channel((emit) =>
-        runGroup(group, plan.steps.length, masters, { ...base, emit }),
+        runGroup(group, plan.steps.length, masters, { ...base, emit, failovers: masters }),
       );
       index += group.length;
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
       if (leftOfGroup.length > 0 || (base.signal?.aborted === true && left.length > 0)) {
         yield* channel((emit) => changed.setBack({ ...base, emit }));
         yield { type: 'interrupted', left };
-        return { left };
+        return;
       }
       changed.end(steps);
     }
@@ -88,7 +80,6 @@ export async function* execute(
   } finally {
     masters.close();
   }
-  return { left: undefined };
 }
 
 /** Steps that can run concurrently: neighbours of one kind. */
@@ -155,19 +146,17 @@ async function throughFailovers(
   masters: MasterTracker,
   context: StepContext,
 ): Promise<Outcome | Step> {
-  const { clock, joinTimeoutMs } = context;
-  for (let current = step, failovers = 0; ; failovers++) {
-    const startMs = clock.monotonicMs();
+  // A move asks the tracker itself, since it keeps track of its slots across attempts.
+  if (step.kind === 'move-slots') return work(step);
+  for (let current: Step = step, failovers = 0; ; failovers++) {
     try {
       return await work(current);
     } catch (error) {
       if (!(error instanceof TribError) || error instanceof KeysDiffer || failovers === mostFailovers)
         throw error;
-      // Moves wait for elections themselves (follow-failover.ts).
-      if (step.kind === 'move-slots' && clock.monotonicMs() - startMs > joinTimeoutMs) throw error;
-      const next = await masters.followFailure(current, context).catch(() => current);
+      const next: Step | undefined = await masters.followFailure(current, context);
       if (next === undefined) return 'done';
-      if (isDeepStrictEqual(next, current)) throw error;
+      if (next === current) throw error;
       current = next;
     }
   }
@@ -182,13 +171,14 @@ function worstOf(failures: readonly unknown[]): unknown {
 }
 
 /** Steps in which one node sends keys to another; their order matters. */
-type PairedStep = MoveSlots | GatherKeys;
+type PairedStep = MoveSlots | GatherKeys | StepOf<'roll-back'>;
 
 function isPaired(group: readonly Step[]): group is readonly PairedStep[] {
-  return group.every(({ kind }) => kind === 'move-slots' || kind === 'gather-keys');
+  return group.every(({ kind }) => kind === 'move-slots' || kind === 'gather-keys' || kind === 'roll-back');
 }
 
 function runPaired(step: PairedStep, context: StepContext): Promise<Outcome | PairedStep> {
+  if (step.kind === 'roll-back') return rollBack(step, context);
   return step.kind === 'move-slots' ? moveSlots(step, context) : gatherKeys(step, context);
 }
 

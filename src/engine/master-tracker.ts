@@ -1,28 +1,30 @@
 /**
- * Follows failovers while a plan runs. Before a step begins, checks that each master in it is still a master. After a
- * failover the step continues with the promoted replica; during an election it waits.
+ * Follows failovers while a plan runs. Before a step begins and after it has failed, checks that each master in it is
+ * still a master. After a failover the step continues with the promoted replica; during an election it waits.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { delay } from '../core/clock.ts';
-import { TribError } from '../core/errors.ts';
-import { askOwnLine, isMaster } from '../execute/cluster-nodes.ts';
-import type { StepContext } from '../execute/context.ts';
+import { clusterNodes, isMaster, ownLineOf } from '../execute/cluster-nodes.ts';
+import type { Failovers, StepContext } from '../execute/context.ts';
 import { surveyAfterElections } from '../execute/elections.ts';
 import type { TribEvent } from '../execute/events.ts';
 import { survey } from '../execute/survey.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Step } from '../plan/plan.ts';
+import { type Shard, shardsIn } from '../plan/shards.ts';
+import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import { mastersIn } from '../steps/kinds.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
-/** After a failure, how often to look for a new master. */
-const mostSurveys = 5;
+/** After a failure, how long to look for a new master if no election is under way. */
+const searchMs = 4000;
+const pauseMs = 200;
 
-export class MasterTracker {
-  readonly #plan: Plan;
+export class MasterTracker implements Failovers {
+  #plan: Plan;
   /** Pool whose requests fail at once if a node is unreachable. */
   readonly #pool: ClientPool;
   readonly #reported = new Set<string>();
@@ -32,25 +34,54 @@ export class MasterTracker {
     this.#pool = pool.impatient();
   }
 
-  /** Like `follow`, after the step failed. A new master that is busy may not answer to the first survey. */
-  async followFailure(step: Step, context: StepContext): Promise<Step | undefined> {
-    for (let surveys = 1; ; surveys++) {
-      const next = await this.follow(step, context);
-      if (surveys === mostSurveys || !isDeepStrictEqual(next, step) || (await this.#allStand(step)))
-        return next;
-      await delay(context.clock, answerTimeoutMs);
-    }
-  }
-
   /** The step with the present masters; undefined if nothing is left to do. Throws a TribError. */
-  async follow(step: Step, context: StepContext): Promise<Step | undefined> {
+  async follow<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
     if (await this.#allStand(step)) return step;
     const look = (): Promise<Topology> => survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
     const topology = await surveyAfterElections(look, [step], this.#plan, context);
     for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
-    return followInPlan(step, this.#plan, topology);
+    // A step keeps its kind.
+    return followInPlan(step, this.#plan, topology) as S | undefined;
+  }
+
+  async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
+    const { clock, signal, joinTimeoutMs } = context;
+    const startMs = clock.monotonicMs();
+    for (;;) {
+      const next = await this.follow(step, context).catch(() => step);
+      if (!isDeepStrictEqual(next, step)) return next;
+      // A master that was cut off does not know yet that it has been replaced.
+      const isReplaced = await this.#isReplaced(step);
+      if (!isReplaced && (await this.#allStand(step))) return step;
+      const isOver = clock.monotonicMs() - startMs > (isReplaced ? joinTimeoutMs : searchMs);
+      if (isOver || signal?.aborted === true) return step;
+      await delay(clock, pauseMs);
+    }
+  }
+
+  watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void {
+    // Masters may have got replicas since the plan was made. Those that have left their shard in the plan stay out.
+    const known = shardsIn(this.#plan);
+    const ids = new Set(known.flatMap(({ master, replicas }) => [master, ...replicas]).map(({ id }) => id));
+    const added = shards
+      .map(({ master, replicas }) => ({ master, replicas: replicas.filter(({ id }) => !ids.has(id)) }))
+      .filter(({ replicas }) => replicas.length > 0);
+    this.#plan = { ...this.#plan, shards: [...known, ...added] };
+    const { clock } = this.#pool;
+    let isOver = false;
+    const look = async (): Promise<void> => {
+      const isReplaced = await this.#isReplaced(step);
+      if (isOver) return;
+      if (isReplaced) onReplaced();
+      else timer = clock.after(pauseMs, look);
+    };
+    let timer = clock.after(pauseMs, look);
+    return () => {
+      isOver = true;
+      timer.cancel();
+    };
   }
 
   close(): void {
@@ -66,18 +97,39 @@ export class MasterTracker {
   }
 
   async #allStand(step: Step): Promise<boolean> {
-    const stand = await Promise.all(mastersIn(step).map((master) => this.#isMaster(master)));
-    return !stand.includes(false);
+    const stands = async (master: NodeRef): Promise<boolean> => {
+      const own = ownLineOf(await this.#askLines(master));
+      return own?.id === master.id && isMaster(own);
+    };
+    return !(await Promise.all(mastersIn(step).map(stands))).includes(false);
   }
 
-  async #isMaster({ id, address }: NodeRef): Promise<boolean> {
-    try {
-      const own = await askOwnLine(this.#pool.at(address));
-      return own?.id === id && isMaster(own);
-    } catch (error) {
-      if (error instanceof TribError) return false;
-      throw error;
-    }
+  /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
+  async #isReplaced(step: Step): Promise<boolean> {
+    const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
+      const lines = await this.#askLines(member);
+      const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
+      return (
+        isMaster(own) &&
+        own.slots.length > 0 &&
+        former?.slots.length === 0 &&
+        !this.#reported.has(`${own.id} ${master.id}`)
+      );
+    };
+    const shards = shardsIn(this.#plan).map(({ master, replicas }) => [master, ...replicas]);
+    const answers = mastersIn(step).flatMap((master) =>
+      shards
+        .filter((members) => members.some(({ id }) => id === master.id))
+        .flatMap((members) => members.filter(({ id }) => id !== master.id))
+        .map((member) => hasReplaced(member, master)),
+    );
+    return (await Promise.all(answers)).includes(true);
+  }
+
+  /** Empty if the node does not answer. */
+  async #askLines({ address }: NodeRef): Promise<NodeLine[]> {
+    const asking = this.#pool.at(address).call(clusterNodes, { timeoutMs: answerTimeoutMs });
+    return parseNodes(String(await asking.catch(() => '')));
   }
 
   #report({ former, master }: Succession, { emit }: StepContext): void {

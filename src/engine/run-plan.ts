@@ -3,8 +3,10 @@
  *
  *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> verify -> report
  */
+
 import type { Topology } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../execute/events.ts';
+import { Guards } from '../execute/guards/guards.ts';
 import { refuseBesideJobs } from '../execute/jobs/refuse-beside-jobs.ts';
 import { type OperationOptions, stepContext, type Tools } from '../execute/options.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -13,9 +15,11 @@ import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { Inspector } from './preflight/inspector.ts';
+import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
+import { verify, withLosses } from './verify/verify.ts';
 
 interface RunOptions extends OperationOptions {
   /** The operator wants slots repaired although another process moves them. */
@@ -50,6 +54,7 @@ export async function* runPlan(
     return tally.finished('declined');
 
   const claim = new Claim(plan, topology, tools);
+  const guards = new Guards(tools.pool, { ...plan.options, mayEvict: (id) => mayEvict(plan, id) });
   try {
     await claim.announce();
     if (options.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
@@ -62,9 +67,13 @@ export async function* runPlan(
     }
     yield* save(plan, options);
 
-    for await (const event of execute(plan, stepContext(tools, options, plan))) yield tally.add(event);
-    return tally.finished(tally.isInterrupted ? 'interrupted' : 'done');
+    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards }));
+
+    const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
+    if (failure !== undefined) throw failure;
+    return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
+    guards.close();
     claim.release();
   }
 }

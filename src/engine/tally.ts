@@ -1,19 +1,23 @@
 /** Sums up the events of a running plan. */
+
 import type { Clock } from '../core/clock.ts';
 import type { Finished, TribEvent } from '../execute/events.ts';
 import type { Plan } from '../plan/plan.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 
 export class Tally {
   readonly #operation: Plan['operation'];
   readonly #clock: Clock;
   readonly #startMs: number;
   /** Includes the keys of slots that are still open. */
-  readonly #sentBySlot = new Map<number, number>();
-  #slots = 0;
+  readonly sentBySlot = new Map<number, number>();
+  readonly movedSlots = new SlotSet();
   #movedKeys = 0;
   #writtenKeys = 0;
   #hasRefusal = false;
-  isInterrupted = false;
+  #isInterrupted = false;
+  /** The error that stopped the plan. */
+  failure: unknown;
 
   constructor({ operation }: Plan, clock: Clock) {
     this.#operation = operation;
@@ -23,20 +27,35 @@ export class Tally {
 
   /** Keys that targets have acknowledged. */
   get sentKeys(): number {
-    return [...this.#sentBySlot.values()].reduce((sum, keys) => sum + keys, this.#writtenKeys);
+    return [...this.sentBySlot.values()].reduce((sum, keys) => sum + keys, this.#writtenKeys);
   }
 
-  /** Returns the event. */
-  add(event: TribEvent): TribEvent {
+  get isComplete(): boolean {
+    return !this.#isInterrupted && this.failure === undefined;
+  }
+
+  /** Passes the events on, and keeps an error in `failure`: the keys are counted before it is thrown. */
+  async *record(events: AsyncIterable<TribEvent>): AsyncGenerator<TribEvent, void> {
+    try {
+      for await (const event of events) {
+        this.#add(event);
+        yield event;
+      }
+    } catch (error) {
+      this.failure = error;
+    }
+  }
+
+  #add(event: TribEvent): void {
     switch (event.type) {
       case 'keys-moved':
-        this.#sentBySlot.set(event.slot, (this.#sentBySlot.get(event.slot) ?? 0) + event.keys);
+        this.sentBySlot.set(event.slot, (this.sentBySlot.get(event.slot) ?? 0) + event.keys);
         break;
       case 'slot-moved':
-        this.#slots++;
+        this.movedSlots.add(event.slot);
         this.#movedKeys += event.keys;
         // An atomic migration reports only whole slots.
-        if (!this.#sentBySlot.has(event.slot)) this.#sentBySlot.set(event.slot, event.keys);
+        if (!this.sentBySlot.has(event.slot)) this.sentBySlot.set(event.slot, event.keys);
         break;
       case 'keys-written':
         this.#writtenKeys += event.keys;
@@ -46,10 +65,9 @@ export class Tally {
         this.#hasRefusal ||= !event.ok;
         break;
       case 'interrupted':
-        this.isInterrupted = true;
+        this.#isInterrupted = true;
         break;
     }
-    return event;
   }
 
   finished(outcome: Finished['outcome']): Finished {
@@ -58,7 +76,7 @@ export class Tally {
       operation: this.#operation,
       outcome,
       ok: (outcome === 'done' && !this.#hasRefusal) || outcome === 'planned',
-      slots: this.#slots,
+      slots: this.movedSlots.size,
       keys: this.#movedKeys + this.#writtenKeys,
       tookMs: Math.round(this.#clock.monotonicMs() - this.#startMs),
     };

@@ -1,9 +1,12 @@
 /** Defines what every step needs during execution, and how steps wait. */
+
 import type { ClientPool } from '../client/pool.ts';
 import { type Clock, delay } from '../core/clock.ts';
-import type { MoveOptions } from '../plan/plan.ts';
+import type { MoveOptions, Step } from '../plan/plan.ts';
+import type { Shard } from '../plan/shards.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { TribEvent } from './events.ts';
+import type { Guards } from './guards/guards.ts';
 import type { Pace } from './migrate/pace.ts';
 import type { Turn } from './side-by-side.ts';
 
@@ -18,10 +21,24 @@ export interface StepContext {
   readonly turn?: Turn | undefined;
   /** Limits the speed of all moves together; may change while they run. */
   readonly pace?: Pace | undefined;
+  /** These two are missing only if a step runs outside a plan. */
+  readonly guards?: Guards | undefined;
+  readonly failovers?: Failovers | undefined;
   /** Credentials for the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;
   /** How long nodes may take to know each other, to agree and to serve clients. */
   readonly joinTimeoutMs: number;
+}
+
+/** What a step needs in order to continue after a failover. */
+export interface Failovers {
+  /** Calls `onReplaced` when a replica of `shards` has replaced a master of the step. The result stops watching. */
+  watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
+  /**
+   * After a failure, waits for an election, and returns the step with the present masters: the same object if they
+   * have not changed, undefined if nothing is left to do. Never throws.
+   */
+  followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined>;
 }
 
 export const defaultJoinTimeoutMs = 60_000;

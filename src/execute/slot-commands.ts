@@ -82,6 +82,19 @@ export function refuseAny(client: NodeClient, commands: readonly Command[], repl
         hint: 'It failed over while slots were moving. See trib check, then make a new plan.',
       });
     }
+    if (lacksReplicas(reply)) throw new SetSlotNotReplicated(client);
     throw refusal(client.address, commands[index] as Command, reply);
+  }
+}
+
+export class SetSlotNotReplicated extends TribError {
+  constructor({ address }: NodeClient) {
+    super(
+      'failed',
+      `${formatAddress(address)} refused CLUSTER SETSLOT, because a replica does not acknowledge it (NOREPLICAS).`,
+      {
+        hint: 'This server changes slots only together with its replicas. Continue when that replica is in sync, or stop it.',
+      },
+    );
   }
 }

@@ -20,6 +20,7 @@ import { replicaMigrationKind } from './replica-migration/plan.ts';
 import { replicateKind } from './replicate/plan.ts';
 import { resetKind } from './reset/plan.ts';
 import { loadFunctionsKind, restoreFilesKind } from './restore-files/plan.ts';
+import { rollBackKind } from './roll-back/plan.ts';
 import { setConfigEpochKind } from './set-config-epoch/plan.ts';
 import { setNodeTimeoutKind } from './set-node-timeout/plan.ts';
 import type { NodeRef, StepKind } from './step-kind.ts';
@@ -58,6 +59,7 @@ const stepKinds = {
   'drop-claim': dropClaimKind,
   'announce-slots': announceSlotsKind,
   'gather-keys': gatherKeysKind,
+  'roll-back': rollBackKind,
   'load-functions': loadFunctionsKind,
   'restore-files': restoreFilesKind,
   'import-keys': importKeysKind,

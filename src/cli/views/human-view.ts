@@ -26,6 +26,8 @@ export class HumanView implements View {
   #refusesClients = false;
   #lastRetry = '';
   #plan: Plan | undefined;
+  /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
+  #success: string[] = [];
 
   constructor(session: Session, operation: Operation) {
     this.#session = session;
@@ -77,6 +79,9 @@ export class HumanView implements View {
         break;
       case 'note':
         this.#print(noteLine(event, this.#session));
+        break;
+      case 'keys-settled':
+        this.#success = this.#lines.event(event, this.#session);
         break;
       case 'finished':
         this.#finished(event);
@@ -139,6 +144,7 @@ export class HumanView implements View {
   #finished(event: Finished): void {
     const { outcome } = event;
     this.pause();
+    if (event.ok) this.#print(...this.#success);
     this.#print(...this.#lines.finished(event, this.#session, this.#replies));
     if (this.#operation === 'create' && this.#refusesClients) {
       this.#print(

@@ -1,5 +1,7 @@
 /** Prints --json: collects the events into one document. docs/output.md lists its fields. */
+
 import type { Finished, TribEvent } from '../../execute/events.ts';
+import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import { clusterData } from './data.ts';
@@ -7,6 +9,7 @@ import { groupData } from './group/data.ts';
 import type { View } from './view.ts';
 
 export class JsonView implements View {
+  readonly reports: { preflight?: Preflight; account?: Account } = {};
   readonly #session: Session;
   readonly #document: Record<string, unknown> = {};
   readonly #replies: unknown[] = [];
@@ -39,6 +42,12 @@ export class JsonView implements View {
       case 'planned':
         this.#document['plan'] = event.plan;
         this.#movesSlots = event.plan.steps.some(({ kind }) => kind === 'move-slots');
+        break;
+      case 'preflight':
+        this.reports.preflight = { results: event.results, memory: event.memory };
+        break;
+      case 'accounted':
+        this.reports.account = addAccounts(this.reports.account, event);
         break;
       case 'plan-saved':
         this.#document['planFile'] = event.file;
@@ -112,7 +121,19 @@ export class JsonView implements View {
     if (this.#notes.length > 0) this.#document['notes'] = this.#notes;
     if (this.#differing.length > 0) this.#document['differing'] = this.#differing;
     const moved = this.#movesSlots || operation === 'rebalance' ? { slots, keys } : {};
-    const document = { ok, operation, outcome, ...moved, tookMs, ...this.#document };
+    const document = { ok, operation, outcome, ...moved, tookMs, ...this.#document, ...this.reports };
     this.#session.write(`${JSON.stringify(document, undefined, 2)}\n`);
   }
+}
+
+/** A repair has an account for each round. */
+function addAccounts(earlier: Account | undefined, later: Account): Account {
+  const { sent = 0, found = 0, evicted = 0, missing = [] } = earlier ?? {};
+  return {
+    sent: sent + later.sent,
+    found: found === null || later.found === null ? null : found + later.found,
+    evicted: evicted + later.evicted,
+    leftOnSource: later.leftOnSource,
+    missing: [...missing, ...later.missing],
+  };
 }

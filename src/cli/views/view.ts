@@ -4,6 +4,8 @@ import type { PlanOperation } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
 
 export interface View {
+  /** Fields of the JSON document that are printed after a failure too. */
+  readonly reports?: object;
   show(event: TribEvent): void;
   /** Completes the current line, before a question and after the last event or an error. */
   pause(): void;

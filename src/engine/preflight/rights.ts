@@ -62,6 +62,8 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
       ];
     case 'drop-claim':
       return [...on(nodes, setSlot), ...on([step.node], 'cluster|delslots')];
+    case 'roll-back':
+      return on([step.target], 'cluster|delslots');
     case 'open-slots':
     case 'close-slots':
     case 'close-on-replica':

@@ -35,6 +35,7 @@ export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
       case 'move-slots':
         return route(moving, step.source, step.target);
       case 'gather-keys':
+      case 'roll-back':
         return route('migrate', step.source, step.target);
       case 'import-keys':
         return slotHolders(topology).flatMap((node) =>

@@ -2,10 +2,12 @@
  * Builds the MIGRATE command, sets its reply timeout and interprets its reply. Source:
  * https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
  */
+
 import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import { isAccessDenied, isKeyTaken, isOutOfMemory, isPassing } from '../../protocol/text/server-replies.ts';
+import { outOfMemory } from '../guards/stops.ts';
 
 /** Target and options of a MIGRATE. */
 export interface MigrateWay {
@@ -88,12 +90,5 @@ export function cannotSend(
   const waited = Math.round(waitedMs / 1000);
   return new TribError('timeout', `${from} could not send keys to ${to} for ${waited} s: ${reason}`, {
     hint,
-  });
-}
-
-/** Error for a master to which keys are written; `where`: its error message, or the key. */
-export function outOfMemory(target: Address, where: string): TribError {
-  return new TribError('failed', `${formatAddress(target)} is out of memory (maxmemory): ${where}`, {
-    hint: 'Increase its maxmemory or add masters, then resume with trib resume.',
   });
 }

@@ -4,13 +4,24 @@
  * The source executes all queued commands in one turn of its event loop and replies at the end, while its clients
  * wait. So MIGRATE commands whose replies arrive together are measured together.
  */
+
 import type { Command, Reply } from '../../client/command.ts';
+import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import type { StepContext } from '../context.ts';
 import { allowedPauseMs } from '../context.ts';
+import { askSizes } from '../key-samples.ts';
 import { BatchSize } from './batch-size.ts';
 import type { SizeGuard } from './large-keys.ts';
 import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
+import { refuseOversized } from './oversized.ts';
+
+interface SenderEnds {
+  readonly source: NodeClient;
+  readonly target: NodeClient;
+  readonly lost?: AbortController | undefined;
+}
 
 interface Turn {
   readonly startMs: number;
@@ -25,6 +36,8 @@ export class Sender {
   readonly #size: BatchSize;
   readonly #leastKeys: number;
   #lastReplyMs = 0;
+  /** Consecutive MIGRATE commands whose connection to the target broke. */
+  #breaks = 0;
   #turn: Turn | undefined;
 
   /** `leastKeys`: minimum number of keys per command, unless the operator chose a number. */
@@ -42,12 +55,38 @@ export class Sender {
     return Math.min(keys, pace?.portionKeys ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Returns the replies to MIGRATE and to the commands pipelined after it. */
+  /** Returns the replies to MIGRATE and to the commands pipelined after it. Waits for the guard of the target first. */
   async send(
-    source: NodeClient,
+    { source, target, lost }: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     keys: readonly Buffer[],
     next: readonly Command[] = [],
+  ): Promise<Reply[]> {
+    const { guards, emit, signal } = this.#context;
+    const guard = guards?.of(target.address);
+    const transmit = (): Promise<Reply[]> => this.#transmit(source, way, keys, next);
+    const batch = { database: way.database ?? 0, keys };
+    const replies = await (guard?.send(batch, { emit, signal, lost }, transmit) ?? transmit());
+    const [reply] = replies;
+    const failure = reply instanceof ReplyError ? reply.message : '';
+    // One broken connection has many possible causes.
+    this.#breaks = failure.startsWith('IOERR') ? this.#breaks + 1 : 0;
+    if (this.#breaks > 2 || isBulkTooLong(failure)) {
+      const sizes = await askSizes(source, keys, true);
+      await refuseOversized(
+        target,
+        keys.map((key, index) => ({ key, bytes: sizes[index] ?? 0 })),
+        failure,
+      );
+    }
+    return replies;
+  }
+
+  async #transmit(
+    source: NodeClient,
+    way: Omit<MigrateWay, 'timeoutMs'>,
+    keys: readonly Buffer[],
+    next: readonly Command[],
   ): Promise<Reply[]> {
     const { clock, moveOptions } = this.#context;
     const { timeoutMs } = moveOptions;

@@ -65,7 +65,8 @@ export class SlotDrainer {
 
   /** Number of keys for the next MIGRATE. */
   get batchKeys(): number {
-    return this.#sender.batchKeys;
+    const { batchKeys } = this.#sender;
+    return Math.min(batchKeys, this.#context.guards?.of(this.#ends.target.address).maxBatchKeys ?? batchKeys);
   }
 
   /** Command that lists keys of a slot for the next MIGRATE, plus `staying` keys that are listed again. */
@@ -159,10 +160,10 @@ export class SlotDrainer {
   }
 
   #send({ database, keys }: Batch, replace: boolean, next: readonly Command[] = []): Promise<Reply[]> {
-    const { stream, target, targetForSource } = this.#ends;
+    const { stream, target, targetForSource, lost } = this.#ends;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
-    return this.#sender.send(stream.in(database), way, keys, next);
+    return this.#sender.send({ source: stream.in(database), target, lost }, way, keys, next);
   }
 
   /** Throws TemporaryError for temporary errors, a TribError for others. */

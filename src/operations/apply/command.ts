@@ -1,7 +1,8 @@
 /** `trib apply`: runs a saved plan, or changes a cluster to match a topology file. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
@@ -21,6 +22,7 @@ export class Apply extends TribCommand {
     prune: boolean({ summary: 'Remove nodes that are not in the topology file.' }),
     'allow-few-masters': boolean({ summary: 'Allow a new cluster with one or two masters.' }),
     ...moveFlags,
+    ...guardFlags,
     ...planFlags,
     ...sourceFlags,
   };

@@ -1,7 +1,8 @@
 /** `trib del-node`: removes a node from a cluster. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class DelNode extends TribCommand {
@@ -17,6 +18,7 @@ export class DelNode extends TribCommand {
   static override flags = {
     drain: boolean({ summary: 'First move the slots of the node to the other masters.' }),
     ...moveFlags,
+    ...guardFlags,
     ...planFlags,
   };
 

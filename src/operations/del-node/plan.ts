@@ -2,6 +2,7 @@
  * Plans how a node leaves a cluster: its slots move to other masters if requested, its replicas get other masters,
  * all other nodes forget it, and it is reset. Pure. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
+
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -16,6 +17,7 @@ import {
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import type { Room } from '../../plan/room.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { movesOff } from '../drain/plan.ts';
 
@@ -27,12 +29,16 @@ export interface DelNodeRequest {
 }
 
 /** Throws a TribError ("unsafe") if slots or keys would be lost with the node. */
-export function planDelNode(topology: Topology, { nodeId, drain, options }: DelNodeRequest): PlainPlan {
+export function planDelNode(
+  topology: Topology,
+  { nodeId, drain, options }: DelNodeRequest,
+  room?: Room,
+): PlainPlan {
   const leaving = nodeById(topology, nodeId);
   if (leaving === undefined) throw new TribError('usage', `[ERR] No such node ID ${nodeId}`);
   refuseLoss(topology, leaving, drain);
   const staying = othersThatAnswer(topology, leaving);
-  const moves = drain ? movesOff(topology, leaving) : [];
+  const moves = drain ? movesOff(topology, leaving, room) : [];
   return {
     version: PLAN_VERSION,
     operation: 'del-node',

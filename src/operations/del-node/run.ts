@@ -1,8 +1,10 @@
 /** Removes a node from a cluster. */
+
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
+import { measureRoom } from '../../execute/measure-room.ts';
 import type { OperationOptions } from '../../execute/options.ts';
 import { survey } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
@@ -20,7 +22,9 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
   return withTools(options, async function* (tools) {
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'surveyed', topology };
-    const plan = planDelNode(topology, options.request(topology));
+    const request = options.request(topology);
+    const room = request.drain ? await measureRoom(tools.pool, topology, request.nodeId) : undefined;
+    const plan = planDelNode(topology, request, room);
     yield yield* runPlan(plan, topology, tools, options);
   });
 }

@@ -1,19 +1,20 @@
 /** `trib drain`: moves all slots of a master to the others. */
+
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Drain extends TribCommand {
   static override summary = 'Move all slots of a master to the other masters.';
   static override description =
-    'Masters with the fewest slots receive slots first, until all have the same number. The drained node stays in the cluster as a master without slots. To keep it a master, cluster-allow-replica-migration is set to "no" on it while slots move. Its replicas may switch to the master that receives the last slot; the command reports this.\n\nCtrl-C finishes the slots in progress and prints the command to continue.';
+    'Masters with the fewest slots receive slots first, until all have the same number. If that would not fit under the maxmemory of a master, the slots are shared out by free memory. The drained node stays in the cluster as a master without slots. To keep it a master, cluster-allow-replica-migration is set to "no" on it while slots move. Its replicas may switch to the master that receives the last slot; the command reports this.\n\nCtrl-C finishes the slots in progress and prints the command to continue.';
   static override usage = 'drain HOST:PORT NODE';
   static override examples = [
     '<%= config.bin %> drain 127.0.0.1:7000 8f30',
     '<%= config.bin %> drain 127.0.0.1:7000 127.0.0.1:7003 --yes',
   ];
   static override strict = false;
-  static override flags = { ...moveFlags, ...planFlags };
+  static override flags = { ...moveFlags, ...guardFlags, ...planFlags };
 
   override async run(): Promise<void> {
     const { flags, raw } = await this.parse(Drain);

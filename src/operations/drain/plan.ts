@@ -1,7 +1,8 @@
 /**
- * Plans how a master gives all its slots to the others, filling up those with the fewest slots to the same level.
- * Pure.
+ * Plans how a master gives all its slots to the others, filling up those with the fewest slots to the same level,
+ * as far as their memory limits allow. Pure.
  */
+
 import {
   answeringNodes,
   type ClusterNode,
@@ -21,6 +22,7 @@ import {
   refTo,
   type Step,
 } from '../../plan/plan.ts';
+import { type Room, withinRoom } from '../../plan/room.ts';
 import { filledUp } from '../../plan/share-out.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -35,11 +37,11 @@ export interface DrainRequest {
  * The topology must include settings. Throws a TribError: "usage" if the node is not a master, "unsafe" if no master
  * can take its slots or the cluster has a problem.
  */
-export function planDrain(topology: Topology, { nodeId, options }: DrainRequest): PlainPlan {
+export function planDrain(topology: Topology, { nodeId, options }: DrainRequest, room?: Room): PlainPlan {
   const node = nodeById(topology, nodeId);
   if (node === undefined || node.role !== 'master')
     throw new TribError('usage', `${nodeId} is not the ID of a master of the cluster.`);
-  const moves = movesOff(topology, node);
+  const moves = movesOff(topology, node, room);
   // Without this it would become a replica of the master that takes its last slot.
   const wouldFollow =
     moves.length > 0 && node.view?.settings?.get('cluster-allow-replica-migration') === 'yes';
@@ -61,9 +63,11 @@ export function planDrain(topology: Topology, { nodeId, options }: DrainRequest)
 }
 
 /** Moves that leave a master without slots. Throws a TribError ("unsafe"). */
-export function movesOff(topology: Topology, source: ClusterNode): MoveSlots[] {
+export function movesOff(topology: Topology, source: ClusterNode, room?: Room): MoveSlots[] {
   if (source.slotCount === 0 && source.migrating.length === 0) return [];
-  const transfers = transfersOff(source, takersBeside(topology, source));
+  const takers = takersBeside(topology, source);
+  const even = transfersOff(source, takers);
+  const transfers = room === undefined || source.migrating.length > 0 ? even : withinRoom(even, takers, room);
   refuseMoves(topology, transfers, `draining ${nameOfNode(source)}`);
   return transfers.map(moveStep);
 }

@@ -1,8 +1,10 @@
 /** Moves all slots of a master to the others. */
+
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
+import { measureRoom } from '../../execute/measure-room.ts';
 import type { SeededOptions } from '../../execute/options.ts';
 import { survey, surveyNow } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
@@ -21,7 +23,7 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
     );
     yield { type: 'surveyed', topology };
     const request = options.request(topology);
-    const plan = planDrain(topology, request);
+    const plan = planDrain(topology, request, await measureRoom(tools.pool, topology, request.nodeId));
     const finished = yield* runPlan(plan, topology, tools, options);
     if (finished.outcome === 'done') {
       const now = await surveyNow(topology, tools);

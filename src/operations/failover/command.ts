@@ -1,7 +1,8 @@
 /** `trib failover`: promotes a replica to master. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, planFlags } from '../../cli/flags.ts';
+import { consentGiven, evictionFlags, planFlags } from '../../cli/flags.ts';
 
 export class Failover extends TribCommand {
   static override summary = 'Promote a replica to master and wait until it has taken over.';
@@ -28,6 +29,7 @@ export class Failover extends TribCommand {
       summary: 'Name of the master, if the Sentinels watch several.',
       helpValue: 'NAME',
     }),
+    ...evictionFlags,
     ...planFlags,
     yes: consentGiven,
   };

@@ -9,6 +9,7 @@ import { fix } from './run.ts';
 export interface FixFlags extends ChangeFlags, MoveFlags {
   readonly 'search-multiple-owners': boolean;
   readonly 'fix-with-unreachable-masters': boolean;
+  readonly 'roll-back': boolean;
   readonly 'fix-moving-slots': boolean;
 }
 
@@ -27,6 +28,7 @@ export async function runFix(
         seeds,
         searchOwners: flags['search-multiple-owners'],
         withUnreachable: flags['fix-with-unreachable-masters'],
+        rollBack: flags['roll-back'],
         includeMoving: flags['fix-moving-slots'],
         moveOptions: moveOptionsOf(flags),
       }),

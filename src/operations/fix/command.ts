@@ -1,7 +1,8 @@
 /** `trib fix`: repairs slots that are open, unassigned or claimed by several masters. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Fix extends TribCommand {
@@ -28,11 +29,16 @@ export class Fix extends TribCommand {
     'fix-moving-slots': boolean({
       summary: 'Also repair slots that another trib, another tool or a server is moving right now.',
     }),
+    'roll-back': boolean({
+      summary:
+        'Return half-moved slots to their owners with all keys; each is unavailable while its keys return.',
+    }),
     ...moveFlags,
     replace: boolean({
       summary: 'If nodes hold different values for a key, keep the value on the node that serves the slot.',
       helpGroup: 'MOVING',
     }),
+    ...guardFlags,
     ...planFlags,
   };
 

@@ -4,6 +4,7 @@
  * plan-slot.ts judges each slot; this file turns the verdicts into steps: first those that make keys reachable. A
  * slot changes its owner only when that cannot lose keys.
  */
+
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { hasLostAddresses } from '../../cluster/separation.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
@@ -12,6 +13,7 @@ import { type MoveOptions, PLAN_VERSION, type Plan, refTo, type Step } from '../
 import { shareOut } from '../../plan/share-out.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { cancelFailedMigrations } from '../../steps/cancel-migration/plan.ts';
+import { rollBackSteps } from '../../steps/roll-back/plan.ts';
 import { judge, Picture, type Verdict } from './plan-slot.ts';
 import { promotionsIn, refuseUnreachable } from './plan-unreachable.ts';
 
@@ -25,6 +27,8 @@ export interface FixRequest {
   readonly withUnreachable: boolean;
   /** An earlier round showed that replicas cannot be promoted. */
   readonly withoutReplicas?: boolean;
+  /** Return half-moved slots to their owners instead of finishing their moves. */
+  readonly rollBack?: boolean;
   readonly options: MoveOptions;
   /** Slots to leave alone. */
   readonly leave?: SlotSet;
@@ -42,6 +46,8 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const promotions = request.withoutReplicas === true ? [] : promotionsIn(topology);
   // Their keys can be counted only after the promotion.
   if (promotions.length > 0) return planOf(topology, promotions, request);
+  const returns = request.rollBack === true ? rollBackSteps(topology, request.leave) : [];
+  if (returns.length > 0) return planOf(topology, returns, request);
   const doubtful = slotsInDoubt(topology);
   const strays = slotsWithStrays(topology, facts);
   if (request.searchOwners) for (const slot of strays) doubtful.add(slot);

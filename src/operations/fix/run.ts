@@ -28,6 +28,8 @@ export interface FixOptions extends SeededOptions {
   readonly searchOwners?: boolean;
   /** Assign the slots of unreachable masters to others. */
   readonly withUnreachable?: boolean;
+  /** Return half-moved slots to their owners instead of finishing their moves. */
+  readonly rollBack?: boolean;
   /** Also repair slots that trib, another tool or the servers are moving. */
   readonly includeMoving?: boolean;
   /** `replace`: if two nodes have different values for a key, keep the value of the node that serves its slot. */
@@ -92,6 +94,7 @@ class Repair {
     return {
       searchOwners: this.#options.searchOwners ?? false,
       withUnreachable: this.#options.withUnreachable ?? false,
+      rollBack: this.#options.rollBack ?? false,
       options: this.#options.moveOptions ?? defaultMoveOptions,
       withoutReplicas: this.#replicasFail,
       leave: new SlotSet([...this.#left, ...moving.slots]),

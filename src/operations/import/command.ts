@@ -1,7 +1,8 @@
 /** `trib import`: imports the keys of a server outside the cluster. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
@@ -31,6 +32,7 @@ export class Import extends TribCommand {
     copy: boolean({ summary: 'Keep the keys on the source.' }),
     ...sourceFlags,
     ...importMoveFlags,
+    ...guardFlags,
     ...planFlags,
   };
 

@@ -1,7 +1,8 @@
 /** `trib rebalance`: gives every master its share of slots, keys, memory or load. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber, planFlags } from '../../cli/flags.ts';
+import { decimalNumber, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 
@@ -51,6 +52,7 @@ export class Rebalance extends TribCommand {
     simulate: boolean({ summary: 'Same as --dry-run.' }),
     'auto-weights': boolean({ summary: 'Accepted for redis-trib.rb and ignored.' }),
     ...moveFlags,
+    ...guardFlags,
     ...planFlags,
   };
 

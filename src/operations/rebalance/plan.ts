@@ -3,6 +3,7 @@
  * redis-cli's rules decide which masters take part and when nothing needs to move. Source: redis-cli.c
  * clusterManagerCommandRebalance.
  */
+
 import { answeringNodes, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { balance, type Weighted } from '../../plan/balance.ts';
@@ -17,6 +18,7 @@ import {
   refTo,
   type Step,
 } from '../../plan/plan.ts';
+import { type Room, weightedByLimits } from '../../plan/room.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { moveStep } from '../../steps/move-slots/plan.ts';
 
@@ -40,8 +42,9 @@ export function planRebalance(
   topology: Topology,
   request: RebalanceRequest,
   loads: SlotLoads | undefined,
+  memory: Room['memory'] = new Map(),
 ): RebalancePlan {
-  const weighted = participants(topology, request);
+  const weighted = weightedByLimits(participants(topology, request), memory);
   const { transfers, shares } = balance(weighted, request.thresholdPercent, loads, isLoadUnit(request.by));
   refuseTransfers(
     topology,

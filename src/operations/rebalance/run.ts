@@ -1,9 +1,11 @@
 /** Balances masters by weight. */
+
 import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
+import { askMemory } from '../../execute/measure-room.ts';
 import { measureSlots } from '../../execute/measure-slots.ts';
 import type { SeededOptions, Tools } from '../../execute/options.ts';
 import { surveySettled } from '../../execute/settle.ts';
@@ -44,7 +46,14 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
       yield { type: 'note', severity: 'note', message };
     }
     const loads = await loadsFor(request.by, topology, tools, measureMs);
-    const plan = planRebalance(topology, request, loads);
+    // Weights from the operator may already stand for the sizes of the masters.
+    const byLimits = request.by === 'memory' && [...weights.values()].every((weight) => weight === 0);
+    const plan = planRebalance(
+      topology,
+      request,
+      loads,
+      byLimits ? await askMemory(tools.pool, topology) : undefined,
+    );
     if (loads !== undefined && isLoadUnit(request.by)) yield* loadNotes(plan, loads);
     yield yield* runPlan(plan, topology, tools, options);
   });

@@ -1,7 +1,8 @@
 /** `trib reshard`: moves slots of one or more masters to another. */
+
 import { string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags, wholeNumber } from '../../cli/flags.ts';
+import { guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Reshard extends TribCommand {
@@ -25,6 +26,7 @@ export class Reshard extends TribCommand {
     to: string({ summary: 'Master that receives the slots.', helpValue: 'NODE' }),
     slots: wholeNumber({ summary: 'Number of slots to move.', helpValue: 'N', min: 1, max: 16384 }),
     ...moveFlags,
+    ...guardFlags,
     ...planFlags,
   };
 

@@ -1,7 +1,8 @@
 /** `trib restore`: restores a backup into a cluster. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
 
 export class Restore extends TribCommand {
   static override summary = 'Restore a backup or other RDB files into a cluster of any number of shards.';
@@ -22,6 +23,7 @@ export class Restore extends TribCommand {
       default: true,
       allowNo: true,
     }),
+    ...guardFlags,
     ...planFlags,
   };
 

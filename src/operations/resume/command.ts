@@ -1,7 +1,8 @@
 /** `trib resume`: finishes a plan that was interrupted. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { changeFlags } from '../../cli/flags.ts';
+import { changeFlags, guardFlags } from '../../cli/flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
 export class Resume extends TribCommand {
@@ -16,6 +17,7 @@ export class Resume extends TribCommand {
   ];
   static override strict = false;
   static override flags = {
+    ...guardFlags,
     ...changeFlags,
     ...sourceFlags,
     forget: boolean({

@@ -5,12 +5,14 @@
  * compared, and the misplaced copy is deleted if they are equal or if the operator prefers the owner's value. The
  * source imports the slot during this, since it would redirect MIGRATE otherwise.
  */
+
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { TribError } from '../../core/errors.ts';
 import { askLines, askOwnLine, isMaster, ownLineOf } from '../../execute/cluster-nodes.ts';
 import type { StepContext } from '../../execute/context.ts';
 import { databasesOf } from '../../execute/databases.ts';
+import { untilReplicated } from '../../execute/guards/until-ready.ts';
 import { differOnTwoNodes } from '../../execute/keys-differ.ts';
 import { SizeGuard } from '../../execute/migrate/large-keys.ts';
 import { SlotDrainer } from '../../execute/migrate/slot-drainer.ts';
@@ -75,6 +77,7 @@ export async function gatherKeys(
     }
     await demandAll(source, setStable(drained));
   }
+  await untilReplicated(context);
   if (stuck.length > 0) throw whyLeft(source.address, owner.address, stuck);
   return did ? 'done' : 'already';
 }
@@ -107,7 +110,7 @@ async function openOnSource(
 }
 
 /** Reports differing keys before others. */
-function whyLeft(source: Address, owner: Address, stuck: readonly StuckSlot[]): TribError {
+export function whyLeft(source: Address, owner: Address, stuck: readonly StuckSlot[]): TribError {
   const differing = stuckBecause(stuck, 'differs');
   if (differing.length === 0) return whyTheyStay(source, stuck);
   const nodes = [owner, source] as const;

@@ -131,7 +131,8 @@ export class Migrator {
   /** Returns the keys that did not fit into one MIGRATE. */
   async #sendOnce(source: NodeClient, batch: Batch): Promise<readonly Buffer[]> {
     const { database, keys } = batch;
-    const { now, stays } = await this.#guard.fit(keys, database);
+    const maxKeys = this.#context.guards?.of(batch.target).maxBatchKeys;
+    const { now, stays } = await this.#guard.fit(keys.slice(0, maxKeys), database);
     if (now.length === 0 && stays !== undefined) {
       this.result.left.push({ ...stays, database });
       return keys.slice(1);
@@ -204,7 +205,7 @@ export class Migrator {
     const announced = this.#owners.announced(target);
     const credentials = client.acceptedCredentials;
     const way = { target: announced, credentials, database, copy: this.#copy, replace };
-    const [reply = null] = await this.#sender.send(source, way, keys);
+    const [reply = null] = await this.#sender.send({ source, target: client }, way, keys);
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
     return this.#judge(reply, source.address, target);

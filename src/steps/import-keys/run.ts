@@ -3,13 +3,16 @@
  * masters of their slots. Running it again completes an import: moved keys are no longer listed, and copied ones are
  * found equal.
  */
+
 import { TribError } from '../../core/errors.ts';
 import { Interrupted, type StepContext } from '../../execute/context.ts';
+import { untilReplicated } from '../../execute/guards/until-ready.ts';
 import { keyLines } from '../../execute/keys-differ.ts';
 import { SizeGuard } from '../../execute/migrate/large-keys.ts';
 import { SlotOwners } from '../../execute/slot-owners.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
 import { databasesOfStep, type ImportKeys } from './plan.ts';
@@ -27,10 +30,10 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
   const sources = poolOfSource(context.pool, context.sourceCredentials);
   try {
     const planned = databasesOfStep(step);
-    const databases = (await inspectSource(sources, step.source)).filter(({ database }) =>
-      planned.includes(database),
-    );
-    const keys = databases.reduce((sum, { keys: count }) => sum + count, 0);
+    const inspect = async (): Promise<DatabaseKeys[]> =>
+      (await inspectSource(sources, step.source)).filter(({ database }) => planned.includes(database));
+    const databases = await inspect();
+    const keys = sumOf(databases);
     if (keys === 0) return 'already';
     const owners = new SlotOwners(
       context.pool,
@@ -88,9 +91,11 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     await allOrFirstError([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () =>
       queue.abandon(),
     );
+    await untilReplicated(context);
     settle(migrator.result, context);
     if (context.signal?.aborted === true) throw new Interrupted();
     refuseLeftovers(migrator.result, step);
+    refuseNewKeys(sumOf(await inspect()), migrator.result, step);
     return migrator.result.written + migrator.result.already > 0 ? 'done' : 'already';
   } finally {
     sources.close();
@@ -143,4 +148,18 @@ function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
     hints.push(reasons[why].hint);
   }
   throw new TribError('unsafe', lines.join('\n'), { hint: hints.join('\n') });
+}
+
+/** SCAN may miss keys that clients add meanwhile. `keys`: the number that the source has now. */
+function refuseNewKeys(keys: number, { written, already }: KeysMigrated, { source, copy }: ImportKeys): void {
+  const left = copy ? keys - written - already : keys;
+  if (left <= 0) return;
+  const count = copy ? `At least ${left} keys were not copied from` : `${left} keys remain on`;
+  throw new TribError('failed', `*** ${count} ${formatAddress(source)}, because clients still write there.`, {
+    hint: 'Do not shut the source down. Stop its clients, then continue.',
+  });
+}
+
+function sumOf(databases: readonly DatabaseKeys[]): number {
+  return databases.reduce((sum, { keys }) => sum + keys, 0);
 }

@@ -2,9 +2,10 @@
  * Runs atomic slot migrations between one pair of masters: starts them, reports progress, cancels them if the
  * operator interrupts, and explains failures.
  */
+
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { delay } from '../../core/clock.ts';
+import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { askLines } from '../../execute/cluster-nodes.ts';
 import { poll, type StepContext } from '../../execute/context.ts';
@@ -45,6 +46,8 @@ export class AtomicMover {
   readonly #keys = { total: 0, moved: 0 };
   #lastProgress = '';
   #overruns = 0;
+  /** Set when the target has no room for the running migration, which is then cancelled. */
+  #overflow: TribError | undefined;
 
   constructor(dialect: Dialect, ends: Ends, context: StepContext, totalKeys: number) {
     this.#dialect = dialect;
@@ -87,6 +90,7 @@ export class AtomicMover {
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
     const ended = await this.#end(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
+    if (ended.progress !== 'done' && this.#overflow !== undefined) throw this.#overflow;
     if (ended.progress === 'cancelled' && this.#context.signal?.aborted === true) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
     await this.#untilOwned(started.slots);
@@ -146,7 +150,8 @@ export class AtomicMover {
 
   /** Waits until the migration has ended. */
   async #end(started: SlotMigration, keys: number): Promise<SlotMigration> {
-    const { clock, signal, emit } = this.#context;
+    const { clock, signal, emit, guards } = this.#context;
+    const guard = keys > 0 ? guards?.of(this.#ends.target.address) : undefined;
     const questions = [this.#list, ['INFO', 'persistence']];
     let isCancelled = false;
     let retryingSinceMs: number | undefined;
@@ -161,7 +166,15 @@ export class AtomicMover {
       if (!isUnderWay(migration)) return migration;
       const sent = keysSent(migration, parseInfo(String(persistence)), keys);
       if (sent !== undefined) this.#report(migration, sent);
-      if (signal?.aborted === true && !isCancelled) {
+      // A target that is busy must not delay the cancel after Ctrl-C.
+      if (guard !== undefined)
+        await within(
+          clock,
+          pauseMs,
+          guard.look().catch(() => {}),
+        );
+      this.#overflow ??= guard?.overflow;
+      if ((signal?.aborted === true || this.#overflow !== undefined) && !isCancelled) {
         isCancelled = true;
         await this.cancel(migration);
       }

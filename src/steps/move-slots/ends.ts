@@ -11,6 +11,7 @@ import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
 import { poll, type StepContext } from '../../execute/context.ts';
 import { targetForSource } from '../../execute/migrate/target-for-source.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
+import type { Shard } from '../../plan/shards.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
@@ -56,16 +57,11 @@ export interface Stages {
   readonly hasOpen: boolean;
 }
 
-/** Addresses of the replicas of each end. */
-export interface Replicas {
-  readonly source: readonly Address[];
-  readonly target: readonly Address[];
-}
-
 export interface Prepared {
   readonly ends: Ends;
   readonly stages: Stages;
-  readonly replicas: Replicas;
+  /** Both ends with their present replicas. */
+  readonly shards: readonly Shard[];
 }
 
 interface Views {
@@ -78,21 +74,14 @@ export function closeEnds({ source, target, stream }: Ends): void {
   for (const client of [source, target, stream]) client.close();
 }
 
-/**
- * `formers`: IDs of nodes that were an end before a failover; slots may still be open towards them. Throws a
- * TribError ("unsafe") if an end is not a master or a master does not know an end.
- */
-export async function prepareEnds(
-  step: MoveSlots,
-  formers: ReadonlySet<string>,
-  context: StepContext,
-): Promise<Prepared> {
+/** Throws a TribError ("unsafe") if an end is not a master or a master does not know an end. */
+export async function prepareEnds(step: MoveSlots, context: StepContext): Promise<Prepared> {
   const { options, clock } = context.pool;
   const [source, target, stream] = [step.source, step.target, step.source].map(
     ({ address }) => new NodeClient(address, options, clock),
   ) as [NodeClient, NodeClient, NodeClient];
   try {
-    return await prepare({ step, source, target, stream }, formers, context);
+    return await prepare({ step, source, target, stream }, new Set(step.formerIds), context);
   } catch (error) {
     for (const client of [source, target, stream]) client.close();
     throw error;
@@ -148,13 +137,13 @@ async function prepare(
     others,
     targetForSource: await targetForSource(source, target, seen),
   };
-  const replicasOf = (id: string): Address[] =>
-    views.source.filter(({ masterId, flags }) => masterId === id && !flags.includes('noaddr')).map(addressOf);
-  return {
-    ends,
-    stages: stagesOf(step, formers, views),
-    replicas: { source: replicasOf(step.source.id), target: replicasOf(step.target.id) },
-  };
+  const shards = [step.source, step.target].map((master) => ({
+    master,
+    replicas: views.source
+      .filter(({ masterId, flags }) => masterId === master.id && !flags.includes('noaddr'))
+      .map((line) => ({ id: line.id, address: addressOf(line), busPort: line.busPort })),
+  }));
+  return { ends, stages: stagesOf(step, formers, views), shards };
 }
 
 function addressOf({ ip, hostname, port }: NodeLine): Address {

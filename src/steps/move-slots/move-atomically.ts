@@ -13,6 +13,7 @@ import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
 import type { StepContext } from '../../execute/context.ts';
 import { countKeys } from '../../execute/slot-keys.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
+import { needsMigrate } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -42,12 +43,10 @@ export async function chooseDialect(
   { hasOpen }: Stages,
   { moveOptions }: StepContext,
 ): Promise<Dialect | undefined> {
-  const { engine, replace, bigKeys, pipeline, keysPerSecond } = moveOptions;
+  const { engine } = moveOptions;
   if (engine === 'migrate') return undefined;
-  const wantsMigrate =
-    replace || bigKeys !== 'alone' || pipeline !== undefined || keysPerSecond !== undefined;
   const isTooOld = migrationList(versionOf(ends.targetInfo)) === undefined && !isBundledNode(ends.targetInfo);
-  if (engine === 'auto' && (wantsMigrate || hasOpen || isTooOld)) return undefined;
+  if (engine === 'auto' && (needsMigrate(moveOptions) || hasOpen || isTooOld)) return undefined;
   const clients = [ends.source, ends.target, ...ends.others];
   const offers = await Promise.all(clients.map((client) => offersOf(client, engine === 'atomic')));
   const dialect = dialects.find((_, index) => offers.every((offered) => offered[index]));
@@ -109,11 +108,17 @@ export async function moveAtomically(
   }
   await mover.untilTargetIsClean(left);
   const bytesOfKey = await averageBytes(source);
+  const guard = sum(keys.values()) > 0 ? context.guards?.of(target.address) : undefined;
+  const caller = { ...context, lost: ends.lost };
+  await guard?.settle(caller);
   while (left.size > 0) {
     await context.pace?.untilContinued(context.signal);
     if (context.signal?.aborted === true) break;
     const portion = firstPortion(left, (slot) => (keys.get(slot) ?? 0) * bytesOfKey);
-    await whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion))));
+    const migrate = (): Promise<void> =>
+      whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion))));
+    await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
+    await guard?.settle(caller);
   }
   return left.size === 0 ? 'done' : { ...ends.step, slots: left.ranges() };
 }
@@ -122,9 +127,9 @@ export async function moveAtomically(
  * The context for moving the rest with MIGRATE after an atomic migration failed. Throws the error if MIGRATE cannot
  * help or the operator requires atomic migration.
  */
-export function goOnWithMigrate(error: unknown, context: StepContext): StepContext {
+export function goOnWithMigrate(error: AtomicMigrationFailed, context: StepContext): StepContext {
   const { moveOptions, emit } = context;
-  if (!(error instanceof AtomicMigrationFailed) || moveOptions.engine !== 'auto') throw error;
+  if (moveOptions.engine !== 'auto') throw error;
   const { allowsMigrate, advice, code } = error.failure;
   if (!allowsMigrate) throw error;
   const message = `${error.message} Using MIGRATE instead. ${code === 'unsafe' ? '' : advice}`.trim();

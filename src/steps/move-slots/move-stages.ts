@@ -29,7 +29,7 @@ interface CountedSlot {
   readonly keys: number;
 }
 
-/** Returns the rest of the step after an interruption. Throws a TribError; no key is lost. */
+/** Returns the rest of the step after an interruption. Throws a TribError. */
 export async function moveStages(
   step: MoveSlots,
   ends: Ends,
@@ -63,6 +63,10 @@ export async function moveStages(
     counted.filter(({ keys }) => keys > 0).map(({ slot }) => slot),
   );
   if (context.moveOptions.bigKeys === 'refuse') await refuseBigKeys(ends, counted, context);
+  const untilReplicated = async (): Promise<void> =>
+    context.guards?.of(ends.target.address).settle({ ...context, lost: ends.lost });
+  // A replica that is behind already stops the move before a slot is open.
+  if (counted.some(({ keys }) => keys > 0)) await untilReplicated();
   const last = lastToMove(counted);
   const others = counted.filter((entry) => entry !== last);
   const empty = others.filter(({ keys }) => keys === 0).map(({ slot }) => slot);
@@ -82,6 +86,7 @@ export async function moveStages(
   const lost = (await retakeLostSlots(ends, [...done.keys()])).filter((slot) => (done.get(slot) ?? 0) > 0);
   await notifyOthers(ends, [...done.keys()], context);
   if (lost.length > 0) throw keysLost(ends, lost);
+  if ([...done.values()].some((keys) => keys > 0)) await untilReplicated();
   if (stuck.length > 0) throw whyStuck(ends, stuck);
   return left.size === 0 ? 'done' : { ...step, slots: left.ranges() };
 }

@@ -3,43 +3,63 @@
  * after a failover, and returns the remaining slots after an interruption.
  */
 
+import { ConnectionLost } from '../../client/command.ts';
+import { TribError } from '../../core/errors.ts';
 import type { StepContext } from '../../execute/context.ts';
 import type { TribEvent } from '../../execute/events.ts';
+import { untilTargetServes } from '../../execute/guards/until-ready.ts';
+import { KeysDiffer } from '../../execute/keys-differ.ts';
 import { demandAll, setSlots } from '../../execute/slot-commands.ts';
 import { countKeys } from '../../execute/slot-keys.ts';
+import { KeysStay } from '../../execute/stuck-slot.ts';
+import { presenceOf } from '../../execute/temporary-settings.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { clearEarlierTasks } from './atomic-tasks.ts';
 import { chooseDecoyOwner, clearStaleBits } from './clear-doubts.ts';
 import { Closer } from './close.ts';
 import { closeEnds, type Ends, prepareEnds } from './ends.ts';
-import { Follower } from './follow-failover.ts';
 import { chooseDialect, goOnWithMigrate, moveAtomically } from './move-atomically.ts';
 import { moveStages } from './move-stages.ts';
 import { openSlots } from './set-slot.ts';
+import { stopMove } from './stop.ts';
 
 type Outcome = 'done' | 'already' | MoveSlots;
 
-/** Returns the rest of the step after an interruption. Throws a TribError; no key is lost. */
-export async function moveSlots(step: MoveSlots, context: StepContext): Promise<Outcome> {
-  const follower = new Follower(step, context);
+/** How often a master may disconnect and return during one move. */
+const maxReturns = 3;
+
+/** Returns the rest of the step after an interruption. Throws a TribError. */
+export async function moveSlots(given: MoveSlots, context: StepContext): Promise<Outcome> {
   const unreported = new SlotSet();
   const emit = (event: TribEvent): void => {
     if (event.type === 'slot-moved') unreported.delete(event.slot);
     context.emit(event);
   };
   let moving = { ...context, emit };
-  for (;;) {
+  for (let step = given, returns = 0; ; ) {
     try {
-      const outcome = await moveBetween(follower, unreported, moving);
+      const outcome = await moveBetween(step, unreported, moving);
       if (typeof outcome === 'object') return outcome;
-      await reportMoved(follower.step, unreported, context);
-      return follower.hasFollowed ? 'done' : outcome;
+      await reportMoved(step, unreported, context);
+      return step.formerIds !== undefined || returns > 0 ? 'done' : outcome;
     } catch (error) {
-      if (await follower.follow(error)) continue;
-      moving = goOnWithMigrate(error, moving);
+      if (!(error instanceof TribError) || error instanceof KeysDiffer || error instanceof KeysStay)
+        throw error;
+      const next = await (context.failovers?.followFailure(step, context) ?? step);
+      if (next === undefined) return 'done';
+      if (next !== step) step = next;
+      else if (error instanceof AtomicMigrationFailed) moving = goOnWithMigrate(error, moving);
+      else if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
+      else if (++returns > maxReturns || !(await bothAnswer(step, context))) throw error;
     }
   }
+}
+
+async function bothAnswer({ source, target }: MoveSlots, context: StepContext): Promise<boolean> {
+  const presences = await Promise.all([source, target].map((node) => presenceOf(node, context)));
+  return presences.every((presence) => presence === 'there');
 }
 
 /** Reports slots that changed their owner during a failover, when nobody saw it happen. */
@@ -58,20 +78,25 @@ async function reportMoved(
 }
 
 /** Moves the remaining slots between the present ends, and adds them to `unreported`. */
-async function moveBetween(follower: Follower, unreported: SlotSet, context: StepContext): Promise<Outcome> {
-  const { step, formers } = follower;
-  const { ends, stages, replicas } = await prepareEnds(step, formers, context);
+async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepContext): Promise<Outcome> {
+  const { ends, stages, shards } = await prepareEnds(step, context);
   for (const slot of stages.toMove) unreported.add(slot);
   if (stages.toMove.length === 0 && stages.toClose.length === 0) {
     closeEnds(ends);
     return 'already';
   }
-  const stopWatching = follower.watch(ends, replicas);
+  // Closing the connections ends commands that wait for the former master.
+  const stopWatching = context.failovers?.watch(step, shards, () => {
+    ends.lost.abort();
+    closeEnds(ends);
+  });
   let cleared = Promise.resolve();
   try {
     const dialect = await chooseDialect(ends, stages, context);
     await context.turn?.take(dialect?.way ?? 'migrate');
     await clearEarlierTasks(ends, context);
+    // Clients of open slots are redirected to the target already.
+    if (!stages.hasOpen) await untilTargetServes(ends.source, ends.target, context);
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     // If a slot's owner has failed, the target considers the whole cluster down.
     if (stages.seenElsewhere.length > 0)
@@ -81,7 +106,7 @@ async function moveBetween(follower: Follower, unreported: SlotSet, context: Ste
     ({ cleared } = await beginClearing(ends, step, context));
     return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
   } finally {
-    stopWatching();
+    stopWatching?.();
     await cleared.catch(() => {});
     closeEnds(ends);
   }

@@ -3,15 +3,18 @@
  * move meanwhile. Overwrites nothing unless requested: a key that already exists is compared, and reported if it
  * differs. Source: https://redis.io/commands/restore, Redis cluster.c restoreCommand.
  */
+
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import type { StepContext } from '../../execute/context.ts';
-import { outOfMemory } from '../../execute/migrate/migrate.ts';
+import { outOfMemory } from '../../execute/guards/stops.ts';
+import { refuseOversized } from '../../execute/migrate/oversized.ts';
 import { Patience } from '../../execute/migrate/patience.ts';
 import { redirectionIn, type SlotOwners } from '../../execute/slot-owners.ts';
 import { isSameObject, objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import {
   isKeyTaken,
   isOutOfMemory,
@@ -106,6 +109,7 @@ export class KeySender {
       place,
       entries.map(({ command }) => command),
       round,
+      entries,
     );
     if (replies === undefined) {
       for (const entry of entries) round.retry(entry, round.reason);
@@ -134,7 +138,7 @@ export class KeySender {
     const address = redirectionIn(redirected.message, owner)?.address;
     if (address === undefined) throw refusal(owner, entry.command, redirected);
     const target = { address, db };
-    const replies = await this.#ask(target, [['ASKING'], entry.command], round);
+    const replies = await this.#ask(target, [['ASKING'], entry.command], round, [entry]);
     const reply = replies?.[1] ?? null;
     if (replies === undefined) round.retry(entry, round.reason);
     else if (!(reply instanceof ReplyError)) return 1;
@@ -143,23 +147,44 @@ export class KeySender {
     return 0;
   }
 
-  /** Undefined if the node is unreachable at present. */
+  /** Undefined if the node is unreachable at present. `written`: the entries that the commands write. */
   async #ask(
     { address, db }: Place,
     commands: readonly Command[],
     round: Round,
+    written: readonly Entry[] = [],
   ): Promise<readonly Reply[] | undefined> {
-    const { pool, moveOptions } = this.#context;
+    const { pool, moveOptions, guards } = this.#context;
+    const guard = written.length > 0 ? guards?.of(address) : undefined;
     try {
       // A repeated RESTORE finds the key of the first one, which is equal.
       const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
-      return await pool.at(address, 'restore').in(db).pipeline(commands, options);
+      const transmit = (): Promise<Reply[]> =>
+        pool
+          .at(address, 'restore')
+          .in(db)
+          .pipeline(commands, options)
+          .catch(async (error: unknown) => {
+            if (error instanceof ConnectionLost) await this.#refuseOversized(address, written, error.message);
+            throw error;
+          });
+      const batch = { database: db, keys: written.map(({ key }) => key) };
+      const replies = await (guard?.send(batch, this.#context, transmit) ?? transmit());
+      const last = replies.at(-1);
+      if (last instanceof ReplyError && isBulkTooLong(last.message))
+        await this.#refuseOversized(address, written, last.message);
+      return replies;
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
       round.reason = error.message;
       round.node = address;
       return undefined;
     }
+  }
+
+  #refuseOversized(address: Address, entries: readonly Entry[], failure: string): Promise<void> {
+    const sizes = entries.map(({ key, payload }) => ({ key, bytes: payload.length }));
+    return refuseOversized(this.#context.pool.at(address), sizes, failure);
   }
 
   /** Queues the key again after a redirection or a temporary error. Throws a TribError for others. */

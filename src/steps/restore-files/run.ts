@@ -2,11 +2,13 @@
  * Restores the keys of verified RDB files: reads a few files concurrently as streams, and writes each key to the
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
+
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { commonPayloadVersion, formatsOf } from '../../execute/backup/formats.ts';
 import { readItems, refuseChanged } from '../../execute/backup/verify.ts';
 import { Interrupted, type StepContext } from '../../execute/context.ts';
+import { untilReplicated } from '../../execute/guards/until-ready.ts';
 import { keyLines } from '../../execute/keys-differ.ts';
 import { SlotOwners } from '../../execute/slot-owners.ts';
 import { objectFor } from '../../protocol/rdb/older-formats.ts';
@@ -31,6 +33,7 @@ export async function restoreFiles(
   const writer = new KeyWriter(owners, payloadVersion, context);
   const restoring = new Restoring({ files, allDatabases, payloadVersion }, writer, context);
   const { written, already, expired, differing } = await restoring.run();
+  await untilReplicated(context);
   // Several files may contain the same key.
   const names = [...new Set(differing.map((key) => escapeBytes(key)))];
   context.emit({ type: 'keys-settled', written, already, expired, differing: names });

@@ -1,0 +1,46 @@
+/** Words the preflight and the account of a plan, alike for pipes and terminals. */
+import { byteCount } from '../../core/byte-count.ts';
+import type { TribEvent } from '../../execute/events.ts';
+import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
+
+type Note = Extract<TribEvent, { type: 'note' }>;
+
+/** Only a dry run also shows the rules that passed, and the memory of nodes without a limit. Refusals are errors. */
+export function preflightNotes({ results, memory }: Preflight, isDry: boolean): Note[] {
+  const passed = results.filter(({ outcome }) => outcome === 'passed').map(({ rule }) => rule);
+  return [
+    ...memory
+      .filter(({ limitBytes }) => isDry || limitBytes !== null)
+      .map(memoryText)
+      .sort()
+      .map((text) => note(text)),
+    ...(isDry && passed.length > 0 ? [note(`Preflight checks passed: ${passed.join(', ')}.`)] : []),
+    ...results
+      .filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')
+      .map(({ outcome, message, remedy = '' }) =>
+        note(`${message} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning'),
+      ),
+  ];
+}
+
+function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): string {
+  const after = estimatedBytes === null ? '' : `, about ${byteCount(estimatedBytes)} afterwards`;
+  const limit = limitBytes === null ? 'no limit' : `limit ${byteCount(limitBytes)}`;
+  return `Memory of ${node}: ${byteCount(usedBytes)} now${after}, ${limit}.`;
+}
+
+/** Nothing if no key was involved. */
+export function accountNotes({ sent, found, evicted, leftOnSource }: Account): Note[] {
+  if (sent + evicted + (leftOnSource ?? 0) === 0) return [];
+  const parts = [
+    `${sent} sent`,
+    ...(found === null ? [] : [`${found} found on the target`]),
+    `${evicted} evicted`,
+    ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),
+  ];
+  return [note(`Keys: ${parts.join(', ')}.`, evicted > 0 ? 'warning' : 'note')];
+}
+
+function note(message: string, severity: Note['severity'] = 'note'): Note {
+  return { type: 'note', severity, message };
+}

@@ -1,0 +1,30 @@
+/** Keeps one guard for each master that receives keys during a plan. */
+import type { ClientPool } from '../../client/pool.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type GuardOptions, TargetGuard } from './target-guard.ts';
+
+export class Guards {
+  readonly #pool: ClientPool;
+  readonly #options: GuardOptions;
+  readonly #guards = new Map<string, TargetGuard>();
+
+  constructor(pool: ClientPool, options: GuardOptions) {
+    this.#pool = pool.impatient();
+    this.#options = options;
+  }
+
+  of(target: Address): TargetGuard {
+    const name = formatAddress(target);
+    const guard = this.#guards.get(name) ?? new TargetGuard(target, this.#pool, this.#options);
+    this.#guards.set(name, guard);
+    return guard;
+  }
+
+  get all(): TargetGuard[] {
+    return [...this.#guards.values()];
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+}

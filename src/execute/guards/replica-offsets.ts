@@ -1,0 +1,89 @@
+/**
+ * Finds out how much of a master's writes its replicas have. Asks the replicas themselves: they acknowledge to their
+ * master only once a second, and WAIT covers only the writes of its own connection.
+ */
+import type { ClientPool } from '../../client/pool.ts';
+import { within } from '../../core/clock.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
+
+/** A replica that hangs delays one query by this time; it is not asked again before it has replied. */
+const patienceMs = 100;
+
+interface Replica {
+  readonly address: Address;
+  /** Its last INFO replication; undefined if it is unreachable. */
+  info?: InfoFields | undefined;
+  isAsked?: boolean;
+}
+
+export interface LiveReplica {
+  readonly address: Address;
+  /** -1 if it has no offset in the master's present stream. */
+  readonly offset: number;
+}
+
+export class ReplicaOffsets {
+  readonly #pool: ClientPool;
+  #replicas = new Map<string, Replica>();
+
+  constructor(pool: ClientPool) {
+    this.#pool = pool;
+  }
+
+  /** A replica that fails during the work still counts: it may only be stalled, and be elected later. */
+  learn(masterId: string, lines: readonly NodeLine[]): void {
+    this.#replicas = new Map(
+      lines
+        .filter(
+          (line) =>
+            line.masterId === masterId && (this.#replicas.has(line.id) || !line.flags.includes('fail')),
+        )
+        .map(({ id, ip, hostname, port }) => [
+          id,
+          this.#replicas.get(id) ?? { address: { host: ip || hostname, port } },
+        ]),
+    );
+  }
+
+  /** Leaves out replicas that are down or never had the data of the master. `master`: its INFO replication. */
+  async ask(master: InfoFields): Promise<LiveReplica[]> {
+    const replicas = [...this.#replicas.values()];
+    const asked = replicas.filter(({ isAsked }) => isAsked !== true).map((replica) => this.#update(replica));
+    if (asked.length > 0) await within(this.#pool.clock, patienceMs, Promise.all(asked));
+    return replicas.flatMap(({ address, info }) => {
+      const offsets = [acknowledgedBy(address, master), info && appliedBy(info, master)];
+      const known = offsets.filter((offset) => offset !== undefined);
+      return known.length === 0 ? [] : [{ address, offset: Math.max(...known) }];
+    });
+  }
+
+  async #update(replica: Replica): Promise<void> {
+    replica.isAsked = true;
+    replica.info = await this.#pool
+      .at(replica.address)
+      .call(['INFO', 'replication'])
+      .then(
+        (reply) => parseInfo(String(reply)),
+        () => undefined,
+      );
+    replica.isAsked = false;
+  }
+}
+
+function appliedBy(replica: InfoFields, master: InfoFields): number | undefined {
+  const history = replica.get('master_replid');
+  if (history === master.get('master_replid')) return infoNumber(replica, 'slave_repl_offset');
+  return history === master.get('master_replid2') ? -1 : undefined;
+}
+
+/** For replicas that trib cannot reach. The master may list one under another of its IP addresses. */
+function acknowledgedBy({ host, port }: Address, master: InfoFields): number | undefined {
+  const count = infoNumber(master, 'connected_slaves') ?? 0;
+  const links = Array.from({ length: count }, (_, index) => master.get(`slave${index}`) ?? '').filter(
+    (link) => link.includes(`,port=${port},state=online,`),
+  );
+  const link = links.find((each) => each.startsWith(`ip=${host},`)) ?? links[0];
+  return link === undefined ? undefined : Number(/offset=(\d+)/.exec(link)?.[1]);
+}

@@ -1,0 +1,35 @@
+/** Queries how much data the masters can take under their maxmemory, for planners. Only reads. */
+import type { ClientPool } from '../client/pool.ts';
+import { type Memory, memoryOf } from '../cluster/memory.ts';
+import { answeringMasters } from '../cluster/slot-facts.ts';
+import type { Topology } from '../cluster/topology.ts';
+import type { Room } from '../plan/room.ts';
+import { parseInfo } from '../protocol/text/info.ts';
+import { measureSlots } from './measure-slots.ts';
+
+/** By ID of the master. Throws a TribError. */
+export async function askMemory(pool: ClientPool, topology: Topology): Promise<ReadonlyMap<string, Memory>> {
+  const entries = answeringMasters(topology).map(async ({ id, address }) => {
+    const reply = await pool.at(address).demand(['INFO', 'memory'], { repeatable: true });
+    return [id, memoryOf(parseInfo(String(reply)))] as const;
+  });
+  return new Map(await Promise.all(entries));
+}
+
+/** Undefined if each of the other masters could take all data of the source. Throws a TribError. */
+export async function measureRoom(
+  pool: ClientPool,
+  topology: Topology,
+  sourceId: string,
+): Promise<Room | undefined> {
+  const memory = await askMemory(pool, topology);
+  const dataBytes = memory.get(sourceId)?.dataBytes ?? 0;
+  const isTight = [...memory].some(
+    ([id, { usedBytes, limitBytes }]) => id !== sourceId && usedBytes + dataBytes > limitBytes,
+  );
+  if (!isTight) return undefined;
+  const source = { ...topology, nodes: topology.nodes.filter(({ id }) => id === sourceId) };
+  // Without MEMORY USAGE the slots are shared out by number, and the preflight judges the result.
+  const loads = await measureSlots(pool, source, 'memory').catch(() => undefined);
+  return loads && { memory, loads };
+}

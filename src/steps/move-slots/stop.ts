@@ -1,0 +1,58 @@
+/** Cleans up after a move that cannot go on, although both its ends are still masters. */
+import { TribError } from '../../core/errors.ts';
+import { askOwnLine, isMaster } from '../../execute/cluster-nodes.ts';
+import type { StepContext } from '../../execute/context.ts';
+import { ReplicasBehind } from '../../execute/guards/stops.ts';
+import { demandAll, SetSlotNotReplicated, setSlots, setStable } from '../../execute/slot-commands.ts';
+import { countKeys } from '../../execute/slot-keys.ts';
+import type { MoveSlots } from '../../plan/plan.ts';
+import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
+import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
+
+/** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
+export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
+  const open = await closeUntouched(step, error, context).catch(() => []);
+  if (open.length === 0) return error;
+  const state = `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: \`trib fix ${formatAddress(step.source.address)} --roll-back\``;
+  const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
+  return new TribError(error.code, error.message, { hint, cause: error });
+}
+
+/** Returns the slots that stay open. */
+async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepContext): Promise<number[]> {
+  const [source, target] = [pool.at(step.source.address), pool.at(step.target.address)];
+  const [giver, taker, info] = await Promise.all([
+    askOwnLine(source),
+    askOwnLine(target),
+    target.demand(['INFO', 'server']),
+  ]);
+  if (!isMaster(giver) || !isMaster(taker)) return [];
+  const [planned, owned] = [SlotSet.fromRanges(step.slots), SlotSet.fromRanges(giver.slots)];
+  const open = taker.importing
+    .filter(({ slot, nodeId }) => nodeId === step.source.id && planned.has(slot) && owned.has(slot))
+    .map(({ slot }) => slot);
+  const isBlocked =
+    error instanceof SetSlotNotReplicated ||
+    (error instanceof ReplicasBehind && replicatesSetSlot(parseInfo(String(info))));
+  if (isBlocked) return open;
+  const emptyOf = async (slots: readonly number[]): Promise<number[]> => {
+    const counts = await countKeys(target, slots);
+    return slots.filter((_, index) => counts[index] === 0);
+  };
+  // The target closes first and is counted again, since a redirected client may create a key there until then.
+  const closed = await emptyOf(open);
+  await demandAll(target, setStable(closed));
+  const empty = await emptyOf(closed);
+  await demandAll(
+    target,
+    setSlots(
+      closed.filter((slot) => !empty.includes(slot)),
+      'IMPORTING',
+      step.source.id,
+    ),
+  );
+  await demandAll(source, setStable(empty));
+  return open.filter((slot) => !empty.includes(slot));
+}
