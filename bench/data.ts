@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { startCluster } from '../test/helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../test/helpers/copies.ts';
 import { loadDataset, makeDataset } from '../test/helpers/dataset.ts';
-import { startCluster } from '../test/helpers/live-cluster.ts';
 import { startStandalone } from '../test/helpers/standalone.ts';
 import { fasterRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 
@@ -21,8 +21,8 @@ export async function dataRows(): Promise<Row[]> {
 
 async function backupAndRestore(): Promise<Row[]> {
   const dir = mkdtempSync(join(tmpdir(), 'trib-bench-'));
-  const source = await startCluster(3, noSyncDelay);
-  const target = await startCluster(5, noSyncDelay);
+  const source = await startCluster(3, { engine: 'redis-server', ...noSyncDelay });
+  const target = await startCluster(5, { engine: 'redis-server', ...noSyncDelay });
   try {
     const [from = '', to = ''] = [source.addresses[0], target.addresses[0]];
     await loadDataset(source.ports[0] ?? 0, makeDataset(keyCount, seed, Date.now()));
@@ -53,7 +53,7 @@ async function backupAndRestore(): Promise<Row[]> {
 }
 
 async function importing(): Promise<Row> {
-  const cluster = await startCluster(3);
+  const cluster = await startCluster(3, { engine: 'redis-server' });
   const source = await startStandalone('redis-server');
   try {
     const [to = ''] = cluster.addresses;

@@ -3,7 +3,7 @@
  * Each cluster has three masters with a replica each, and the same node timeout.
  */
 import { parseNodes } from '../src/protocol/text/nodes.ts';
-import { type LiveCluster, startCluster } from '../test/helpers/live-cluster.ts';
+import { type LiveCluster, startCluster } from '../test/helpers/clusters.ts';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
 import { until } from '../test/helpers/servers.ts';
 import { slotTags } from '../test/helpers/slot-tags.ts';
@@ -39,7 +39,7 @@ async function failover(live: LiveCluster): Promise<number> {
 }
 
 async function failoverOnNew(engine: PlainEngine): Promise<number> {
-  const live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs });
+  const live = await startCluster(6, { engine, processes: true, replicas: 1, nodeTimeoutMs });
   try {
     return await failover(live);
   } finally {

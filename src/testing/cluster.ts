@@ -11,6 +11,8 @@ import { Snapshot } from './snapshot.ts';
 export abstract class TestCluster extends TestGroup {
   /** @internal */
   readonly kind = 'cluster';
+  /** Nodes that started empty and outside the cluster. They are not in `nodes`, even after they have joined it. */
+  abstract readonly spares: readonly TestNode[];
   readonly #held = new Set<HeldSlot>();
 
   /** For clients: `new Redis.Cluster(cluster.addresses)`. */
@@ -124,6 +126,10 @@ export abstract class TestCluster extends TestGroup {
     return this.events.flatMap((event) =>
       event.type === 'command' && /^(?:MOVED|ASK) /.test(event.error ?? '') ? [event.error as string] : [],
     );
+  }
+
+  override async stop(): Promise<void> {
+    await Promise.all([super.stop(), ...this.spares.map((node) => node.stop())]);
   }
 
   get #running(): TestNode[] {

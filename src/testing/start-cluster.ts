@@ -11,6 +11,8 @@ export interface ClusterOptions {
   readonly masters?: number;
   /** Replicas of each master. Default: 0. */
   readonly replicas?: number;
+  /** Empty nodes beside the cluster, to test adding them. With these, `masters` may be 0. Default: 0. */
+  readonly spares?: number;
   /** Directives of redis.conf for every node, such as `{ requirepass: 'secret' }`. */
   readonly config?: Readonly<Record<string, string>>;
   /** "manual": time passes only with `advance`, so that tests need not wait for keys to expire or masters to fail. */
@@ -36,13 +38,16 @@ export interface ClusterOptions {
  * await cluster.ready();
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const { masters = 3, replicas = 0, config = {}, clock = 'system', engine, version } = options;
-  if (!Number.isInteger(masters) || masters < 1 || !Number.isInteger(replicas) || replicas < 0)
+  const { masters = 3, replicas = 0, spares = 0, config = {}, clock = 'system', engine, version } = options;
+  if (!Number.isInteger(spares) || spares < 0)
+    throw new TribError('usage', 'A cluster has 0 or more spares.');
+  const minMasters = spares > 0 ? 0 : 1;
+  if (!Number.isInteger(masters) || masters < minMasters || !Number.isInteger(replicas) || replicas < 0)
     throw new TribError('usage', 'A cluster needs at least 1 master, and 0 or more replicas for each.');
   if (options.processes === true || engine !== undefined) {
     if (clock === 'manual') needsTestProcess("clock: 'manual'", 'leave it out');
     if (version !== undefined) needsTestProcess('version', 'give the path of that server as engine');
-    return ProcessCluster.start({ masters, replicas, config, engine });
+    return ProcessCluster.start({ masters, replicas, spares, config, engine });
   }
-  return InProcessCluster.start({ masters, replicas, config, clock, version });
+  return InProcessCluster.start({ masters, replicas, spares, config, clock, version });
 }

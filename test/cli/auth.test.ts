@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { describeOn, serversAnd } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, trib } from '../helpers/run.ts';
 
@@ -20,10 +20,6 @@ describeOn(serversAnd('redis-6'), (engine) => {
     live = await startCluster(3, {
       engine,
       password,
-      directives: [
-        ['requirepass', password],
-        ['masterauth', password],
-      ],
     });
     first = live.addresses[0] ?? '';
     for (const port of live.ports) {
@@ -82,7 +78,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
   ])(
     'lets %s move slots with keys, and no password reaches a plan, an event or a screen',
     async (name, words) => {
-      const file = join(live.dirOf(0), `plan of ${name}.json`);
+      const file = join(live.dir, `plan of ${name}.json`);
       const [from, to] = name === 'another user' ? [1, 0] : [0, 1];
       const ends = ['--from', live.idOf(from), '--to', live.idOf(to), '--slots', '10'];
       const moved = checked(
@@ -121,7 +117,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
   });
 
   it('accepts a password for nodes without one', async () => {
-    const open = await startCluster(3);
+    const open = await startCluster(3, { engine: 'redis-server' });
     try {
       const ran = checked(
         await trib(['check', open.addresses[0] ?? ''], { env: { REDISCLI_AUTH: password } }),

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, run, signalled, trib, tribScript } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -29,11 +29,12 @@ const keysIn = (file: string): number => {
   return keys.length;
 };
 
-describe('trib backup', needs('redis-server'), () => {
+describeOnRedis7('trib backup', (redis7) => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {
     live = await startCluster(6, {
+      ...redis7,
       nodeTimeoutMs: 3000,
       replicas: 1,
       directives: [['repl-diskless-sync-delay', '0']],
@@ -72,7 +73,7 @@ describe('trib backup', needs('redis-server'), () => {
     await expect(sortedParts(shown)).toMatchFileSnapshot('../transcripts/backup.txt');
   });
 
-  it('writes nodes.json and file names like redis-cli', async () => {
+  it('writes nodes.json and file names like redis-cli', needs('redis-cli'), async () => {
     const [ours, theirs] = [join(dir, 'ours'), join(dir, 'theirs')];
     mkdirSync(theirs);
     expect((await trib(['backup', first, ours])).code).toBe(0);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
 import { describeOn } from '../helpers/engines.ts';
-import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
 import { watchUntil } from '../helpers/watch-lines.ts';

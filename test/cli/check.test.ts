@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -11,11 +11,11 @@ function plain(text: string): string {
   return text.replace(/\x1b\[[0-9;]*m/g, '');
 }
 
-describe('trib check, info, nodes, slots and call', needs('redis-server'), () => {
+describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
   let live: LiveCluster;
   let seed: string;
   beforeAll(async () => {
-    live = await startCluster(6, { replicas: 1 });
+    live = await startCluster(6, { ...redis7, replicas: 1 });
     seed = live.addresses[0] ?? '';
     await on(0, 'SET', '{06S}', 'value');
   });
@@ -31,12 +31,14 @@ describe('trib check, info, nodes, slots and call', needs('redis-server'), () =>
   it('check prints the lines of redis-cli, in any order of nodes', async () => {
     const ours = await trib(['check', seed]);
     expect([ours.code, ours.stderr]).toEqual([0, '']);
-    const theirs = await redisCli(['--cluster', 'check', seed]);
-    expect(ours.stdout.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());
+    if (redis7.engine === 'redis-server') {
+      const theirs = await redisCli(['--cluster', 'check', seed]);
+      expect(ours.stdout.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());
+    }
     await expect(live.normalise(ours.stdout)).toMatchFileSnapshot('../transcripts/check.txt');
   });
 
-  it('info prints the lines of redis-cli', async () => {
+  it('info prints the lines of redis-cli', needs('redis-cli'), async () => {
     const ours = await trib(['info', seed]);
     const theirs = await redisCli(['--cluster', 'info', seed]);
     expect(ours.stdout.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());

@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startAlone, startCluster } from '../helpers/live-cluster.ts';
+import { type LiveCluster, startAlone, startCluster } from '../helpers/clusters.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -11,14 +11,10 @@ const password = 'hunter2-is-secret';
 const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
 const ipv6Note = hasIpv6 ? '' : ' (skipped: this machine has no IPv6)';
 
-describe('connecting to a cluster', needs('redis-server'), () => {
+describeOnRedis7('connecting to a cluster', (redis7) => {
   let live: LiveCluster;
   beforeAll(async () => {
-    const directives = [
-      ['requirepass', password],
-      ['masterauth', password],
-    ] as const;
-    live = await startCluster(3, { password, directives });
+    live = await startCluster(3, { ...redis7, password });
   });
   afterAll(() => live?.stop());
 
@@ -70,8 +66,8 @@ describe('connecting to a cluster', needs('redis-server'), () => {
       return [ran, performance.now() - startMs];
     };
     const [, usualMs] = await timed();
-    const stopped = live.nodes.slice(1).map(({ pid }) => pid);
-    for (const pid of stopped) process.kill(pid, 'SIGSTOP');
+    const stopped = live.nodes.slice(1);
+    for (const node of stopped) node.pause();
     try {
       const [ran, tookMs] = await timed();
       // One after the other, the two nodes would take ten seconds more than usual.
@@ -83,7 +79,7 @@ describe('connecting to a cluster', needs('redis-server'), () => {
         );
       }
     } finally {
-      for (const pid of stopped) process.kill(pid, 'SIGCONT');
+      for (const node of stopped) node.resume();
     }
   });
 
@@ -162,9 +158,9 @@ describe('connecting to a cluster', needs('redis-server'), () => {
   });
 });
 
-describe('nodes that announce wrong ports', needs('redis-server'), () => {
+describeOnRedis7('nodes that announce wrong ports', (redis7) => {
   it('are reached at the given addresses', async () => {
-    const live = await startCluster(3);
+    const live = await startCluster(3, redis7);
     try {
       for (const port of live.ports) {
         const connection = await RawConnection.open(port);
@@ -185,7 +181,11 @@ describe('nodes that announce wrong ports', needs('redis-server'), () => {
 
 describe.skipIf(!hasIpv6)(`IPv6${ipv6Note}`, needs('redis-server'), () => {
   it('works for create, reshard and check', async () => {
-    const live = await startAlone(3, { directives: [['bind', '127.0.0.1 ::1']], nodeTimeoutMs: 1000 });
+    const live = await startAlone(3, {
+      engine: 'redis-server',
+      directives: [['bind', '127.0.0.1 ::1']],
+      nodeTimeoutMs: 1000,
+    });
     try {
       const addresses = live.ports.map((port) => `[::1]:${port}`);
       const made = await trib(['create', ...addresses, '--yes', '--wait']);

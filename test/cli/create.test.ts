@@ -1,10 +1,10 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, slotsOf, startAlone } from '../helpers/live-cluster.ts';
+import { type LiveCluster, slotsOf, startAlone } from '../helpers/clusters.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
 import { startServers } from '../helpers/servers.ts';
@@ -15,15 +15,15 @@ afterEach(async () => {
   live = undefined;
 });
 
-async function alone(
-  count: number,
-  directives: readonly (readonly [string, string])[] = [],
-): Promise<LiveCluster> {
-  live = await startAlone(count, { directives });
-  return live;
-}
+describeOnRedis7('trib create', (redis7) => {
+  async function alone(
+    count: number,
+    directives: readonly (readonly [string, string])[] = [],
+  ): Promise<LiveCluster> {
+    live = await startAlone(count, { ...redis7, directives });
+    return live;
+  }
 
-describe('trib create', needs('redis-server'), () => {
   it('prints the lines of redis-cli, asks, and creates a cluster that trib and redis-cli accept', async () => {
     const cluster = await alone(6);
     const made = await trib(['create', ...cluster.addresses, '--replicas', '1'], { input: 'yes\n' });
@@ -31,7 +31,8 @@ describe('trib create', needs('redis-server'), () => {
     expect(made.code).toBe(0);
     await expect(cluster.normalise(made.stdout)).toMatchFileSnapshot('../transcripts/create.txt');
     for (const command of ['check', 'info']) {
-      expect((await redisCli(['--cluster', command, cluster.addresses[3] ?? ''])).code).toBe(0);
+      if (redis7.engine === 'redis-server')
+        expect((await redisCli(['--cluster', command, cluster.addresses[3] ?? ''])).code).toBe(0);
       expect((await trib([command, cluster.addresses[3] ?? ''])).code).toBe(0);
     }
     expect(await Promise.all([0, 1, 2, 3].map((index) => slotsOf(cluster, index)))).toEqual([
@@ -92,7 +93,7 @@ describe('trib create', needs('redis-server'), () => {
   });
 
   it('refuses a server without cluster mode', async () => {
-    const servers = await startServers(['redis-server'], { directives: [['cluster-enabled', 'no']] });
+    const servers = await startServers([redis7.engine], { directives: [['cluster-enabled', 'no']] });
     const refused = await trib(['check', servers.addresses[0] ?? '']).finally(servers.stop);
     expect([refused.code, refused.stderr]).toEqual([
       1,
@@ -140,7 +141,7 @@ describe('trib create', needs('redis-server'), () => {
 
   it('saves the plan before the first change; apply finishes it', async () => {
     const cluster = await alone(3);
-    const file = join(cluster.dirOf(0), 'plan.json');
+    const file = join(cluster.dir, 'plan.json');
     const words = ['create', ...cluster.addresses, '--plan', file];
     const dry = await trib([...words, '--dry-run']);
     expect([dry.code, dry.stderr]).toEqual([0, '']);

@@ -1,7 +1,7 @@
 /** Hashes whose fields expire have another format in Redis 8 and Valkey 9. Bundled nodes write both. */
 import { expect, it } from 'vitest';
+import { startCluster } from '../helpers/clusters.ts';
 import { describeOn } from '../helpers/engines.ts';
-import { startCluster } from '../helpers/live-cluster.ts';
 import { MixedCluster } from '../helpers/mixed-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';

@@ -1,8 +1,8 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { allEngines, describeOn, needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
+import { afterEach, expect, it } from 'vitest';
+import { callOwner, type LiveCluster, startCluster } from '../helpers/clusters.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
-import { redisCli, trib } from '../helpers/run.ts';
+import { trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
 import { slotTags } from '../helpers/slot-tags.ts';
 
@@ -56,7 +56,7 @@ async function breakSlots(cluster: LiveCluster): Promise<void> {
 }
 
 async function get(cluster: LiveCluster, key: string): Promise<string> {
-  return (await redisCli(['-c', '-p', String(cluster.ports[0]), 'GET', key])).stdout.trim();
+  return callOwner(cluster, 'GET', key);
 }
 
 /** Waits until the other nodes have lost the connection to a killed node. */
@@ -70,9 +70,9 @@ async function untilFailing(cluster: LiveCluster, index: number): Promise<void> 
   }, 'the other nodes to lose the connection');
 }
 
-describe('trib fix', needs('redis-server'), () => {
+describeOnRedis7('trib fix', (redis7) => {
   it('repairs slots and lists conflicting keys; --replace keeps the served value', async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     const seed = live.addresses[0] ?? '';
     await breakSlots(live);
 
@@ -122,7 +122,7 @@ describe('trib fix', needs('redis-server'), () => {
     expect([idle.code, idle.stdout.includes('Plan:')]).toEqual([0, false]);
   });
   it('--big-keys skip leaves a misplaced big key; by default it moves to its owner', async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     const seed = live.addresses[0] ?? '';
     const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
       string,
@@ -155,7 +155,7 @@ describe('trib fix', needs('redis-server'), () => {
   });
 
   it('refuses while a master is down, except with --fix-with-unreachable-masters', async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     const seed = live.addresses[0] ?? '';
     await live.kill(2);
     const refused = await trib(['fix', seed, '--yes']);
@@ -167,8 +167,8 @@ describe('trib fix', needs('redis-server'), () => {
     const fixed = await trib(['fix', seed, '--yes', '--fix-with-unreachable-masters']);
     expect([fixed.code, fixed.stderr]).toEqual([0, '']);
     expect(fixed.stdout).toContain('[OK] All 16384 slots covered.');
-    const written = await redisCli(['-c', '-p', String(live.ports[0]), 'SET', `{${tags[16_000]}}`, 'x']);
-    expect(written.stdout.trim()).toBe('OK');
+    const written = await callOwner(live, 'SET', `{${tags[16_000]}}`, 'x');
+    expect(written).toBe('OK');
   });
 });
 
@@ -190,7 +190,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
     const seed = live.addresses[0] ?? '';
     const key = `{${tags[16_000]}}`;
-    await redisCli(['-c', '-p', String(live.ports[0]), 'SET', key, 'kept']);
+    await callOwner(live, 'SET', key, 'kept');
     await until(async () => {
       const replies = await Promise.all([3, 4, 5].map((i) => on(live as LiveCluster, i, ['DBSIZE'])));
       return replies.flat().includes('1');

@@ -1,13 +1,14 @@
+import { needs } from '../helpers/engines.ts';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypes } from '../helpers/all-types.ts';
+import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
-import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, redisCli, signalled, trib } from '../helpers/run.ts';
 import { scriptedServer } from '../helpers/scripted-server.ts';
@@ -18,15 +19,15 @@ const keyCount = 600;
 /** MIGRATE sends the remaining time to live, so the expiry moves later by the transfer time. */
 const driftMs = 2000;
 
-describe('trib import', needs('redis-server'), () => {
+describeOnRedis7('trib import', (redis7) => {
   let source: Standalone;
   let live: LiveCluster;
   let first: string;
   let from: string[];
   beforeAll(async () => {
-    live = await startCluster(3, { nodeTimeoutMs: 3000 });
+    live = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000 });
     first = live.addresses[0] ?? '';
-    source = await startStandalone('redis-server');
+    source = await startStandalone(redis7.engine);
     from = ['--from', `127.0.0.1:${source.port}`];
   });
   afterAll(async () => {
@@ -51,7 +52,7 @@ describe('trib import', needs('redis-server'), () => {
       .filter((line) => line.startsWith('Migrating '))
       .sort();
 
-  it('moves keys of all types and prints the lines of redis-cli', async () => {
+  it('moves keys of all types and prints the lines of redis-cli', needs('redis-cli'), async () => {
     const expected = await load();
     // redis-cli prints binary keys unescaped and cuts them at the first zero byte.
     const printable = (line: string): boolean => !/bytes/.test(line) && !/^Migrating \d+ to/.test(line);
@@ -237,7 +238,7 @@ describe('trib import', needs('redis-server'), () => {
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
-describe('trib import with passwords', needs('redis-server'), () => {
+describeOnRedis7('trib import with passwords', (redis7) => {
   const password = 'cluster-secret';
   const sourcePassword = 'source-secret';
   let source: Standalone;
@@ -245,15 +246,8 @@ describe('trib import with passwords', needs('redis-server'), () => {
   let state: string;
   beforeAll(async () => {
     state = mkdtempSync(join(tmpdir(), 'trib-import-'));
-    live = await startCluster(3, {
-      nodeTimeoutMs: 3000,
-      password,
-      directives: [
-        ['requirepass', password],
-        ['masterauth', password],
-      ],
-    });
-    source = await startStandalone('redis-server');
+    live = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000, password });
+    source = await startStandalone(redis7.engine);
     await source.client.text('ACL', 'SETUSER', 'mover', 'on', `>${sourcePassword}`, '~*', '+@all');
     await source.client.text('CONFIG', 'SET', 'requirepass', sourcePassword);
   });

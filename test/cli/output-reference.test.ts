@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { trib } from '../helpers/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -41,7 +41,7 @@ describe('docs/output.md', () => {
     let live: LiveCluster;
     let seed = '';
     beforeAll(async () => {
-      live = await startCluster(3);
+      live = await startCluster(3, { engine: 'redis-server' });
       seed = live.addresses[0] ?? '';
     });
     afterAll(() => live?.stop());

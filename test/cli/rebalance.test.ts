@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../bench/clusters.ts';
+import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { describeOn, needs } from '../helpers/engines.ts';
+import { describeOn, describeOnRedis7, needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/intact.ts';
-import { type LiveCluster, slotCountsOf, slotsOf, startPartly } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
 import { startTraffic } from '../helpers/traffic.ts';
@@ -33,7 +33,7 @@ describeOn(['bundled', 'redis-server'], (engine) => {
     let first: string;
     const dataset = makeDataset(5000, seed, Date.now());
     beforeAll(async () => {
-      live = await startPartly(6, 3, { engine, directives: staysMaster });
+      live = await startCluster(3, { spares: 3, engine, directives: staysMaster });
       first = live.addresses[0] ?? '';
       await loadDataset(live.ports[0] ?? 0, dataset);
     });
@@ -130,11 +130,11 @@ describeOn(['bundled', 'redis-server'], (engine) => {
   });
 });
 
-describe('trib rebalance without changes', needs('redis-server'), () => {
+describeOnRedis7('trib rebalance without changes', (redis7) => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {
-    live = await startPartly(4, 3, { directives: staysMaster });
+    live = await startCluster(3, { ...redis7, spares: 1, directives: staysMaster });
     first = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());
@@ -182,15 +182,17 @@ describe('trib rebalance without changes', needs('redis-server'), () => {
       expect.stringContaining('Node 127.0.0.1:7004 is not known to 127.0.0.1:7002.'),
     ]);
     expect(await slotCountsOf(live)).toEqual(before);
-    const theirs = await redisCli(['--cluster', 'rebalance', first, '--cluster-use-empty-masters']);
-    expect([theirs.code, theirs.stdout]).toEqual([1, expect.stringContaining("I don't know about node")]);
-    expect((await trib(['check', first])).stdout).toContain('has slots in importing state');
+    if (redis7.engine === 'redis-server') {
+      const theirs = await redisCli(['--cluster', 'rebalance', first, '--cluster-use-empty-masters']);
+      expect([theirs.code, theirs.stdout]).toEqual([1, expect.stringContaining("I don't know about node")]);
+      expect((await trib(['check', first])).stdout).toContain('has slots in importing state');
+    }
   });
 });
 
 describe('trib rebalance and redis-cli', needs('redis-server'), () => {
   it('print the same lines, and trib never moves more slots', async () => {
-    const live = await startPartly(5, 3, { directives: staysMaster });
+    const live = await startCluster(3, { engine: 'redis-server', spares: 2, directives: staysMaster });
     try {
       const [first = ''] = live.addresses;
       await meet(live, [3, 4]);

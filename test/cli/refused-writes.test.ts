@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { afterEach, expect, it } from 'vitest';
 import type { Finding } from '../../src/cluster/health.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { allEngines, describeOn } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -21,7 +21,7 @@ async function refusalOf(connection: RawConnection): Promise<string> {
 
 describeOn(allEngines, (engine) => {
   it('check reports a master that refuses writes, with the reason', async () => {
-    live = await startCluster(3, { engine });
+    live = await startCluster(3, { engine, processes: true });
     const [seed = ''] = live.addresses;
     // The owner of "key" (slot 12539) is the third master.
     const third = await RawConnection.open(live.ports[2] ?? 0);
@@ -50,7 +50,8 @@ describeOn(allEngines, (engine) => {
     await third.text('CONFIG', 'SET', 'maxmemory', 0);
 
     await third.text('CONFIG', 'SET', 'save', '3600 1');
-    await rm(live.dirOf(2), { recursive: true });
+    const [, dir] = (await third.call('CONFIG', 'GET', 'dir')) as [Buffer, Buffer];
+    await rm(dir, { recursive: true });
     await third.call('BGSAVE').catch(() => {});
     await until(
       async () => (await third.text('INFO', 'persistence')).includes('rdb_last_bgsave_status:err'),

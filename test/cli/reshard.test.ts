@@ -1,21 +1,21 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost } from '../helpers/intact.ts';
-import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/live-cluster.ts';
 import { goOnWords, type Ran, redisCli, run, signalled, trib, tribScript } from '../helpers/run.ts';
 
 const seed = 20_251_120;
 const planned = (text: string): string[] => text.split('\n').filter((line) => /^ {4}Moving slot/.test(line));
 
-describe('trib reshard', needs('redis-server'), () => {
+describeOnRedis7('trib reshard', (redis7) => {
   let live: LiveCluster;
   let first: string;
   const dataset = makeDataset(20_000, seed, Date.now());
   beforeAll(async () => {
-    live = await startCluster(4);
+    live = await startCluster(4, redis7);
     first = live.addresses[0] ?? '';
     await loadDataset(live.ports[0] ?? 0, dataset);
   });
@@ -30,24 +30,28 @@ describe('trib reshard', needs('redis-server'), () => {
   const interrupted = (words: readonly string[], signal: NodeJS.Signals): Promise<Ran> =>
     signalled(words, signal, (stdout) => stdout.includes('\nMoving slot'));
 
-  it.each([1, 7, 100, 1000, 4095])('moves the same %i slots as redis-cli', async (slots) => {
-    const ends = ['--cluster-from', 'all', '--cluster-to', live.idOf(2), '--cluster-slots', String(slots)];
-    const theirs = await redisCli(['--cluster', 'reshard', first, ...ends], { input: 'no\n' });
-    const ours = await trib([
-      'reshard',
-      first,
-      '--from',
-      'all',
-      '--to',
-      live.idOf(2),
-      '--slots',
-      String(slots),
-      '--dry-run',
-    ]);
-    expect(ours.code).toBe(0);
-    // Sources with the same number of slots keep the order of CLUSTER NODES, in redis-cli and in trib.
-    expect(planned(ours.stdout)).toEqual(planned(theirs.stdout));
-  });
+  it.each([1, 7, 100, 1000, 4095])(
+    'moves the same %i slots as redis-cli',
+    needs('redis-cli'),
+    async (slots) => {
+      const ends = ['--cluster-from', 'all', '--cluster-to', live.idOf(2), '--cluster-slots', String(slots)];
+      const theirs = await redisCli(['--cluster', 'reshard', first, ...ends], { input: 'no\n' });
+      const ours = await trib([
+        'reshard',
+        first,
+        '--from',
+        'all',
+        '--to',
+        live.idOf(2),
+        '--slots',
+        String(slots),
+        '--dry-run',
+      ]);
+      expect(ours.code).toBe(0);
+      // Sources with the same number of slots keep the order of CLUSTER NODES, in redis-cli and in trib.
+      expect(planned(ours.stdout)).toEqual(planned(theirs.stdout));
+    },
+  );
 
   it('moves slots with their keys and prints the lines of redis-cli', async () => {
     const moved = await trib([
@@ -181,7 +185,7 @@ describe('trib reshard', needs('redis-server'), () => {
   );
 
   it('trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits', async () => {
-    const file = join(live.dirOf(0), 'plan.json');
+    const file = join(live.dir, 'plan.json');
     const before = await countsOf();
     const killed = await interrupted(
       [
@@ -253,16 +257,20 @@ describe('trib reshard', needs('redis-server'), () => {
     await expectAllWell();
   });
 
-  it('moves slots back right after redis-cli has moved them, without losing a key', async () => {
-    const [from, to] = [live.idOf(1), live.idOf(2)];
-    for (let round = 0; round < 8; round++) {
-      const ends = ['--cluster-from', from, '--cluster-to', to, '--cluster-slots', '200', '--cluster-yes'];
-      expect((await redisCli(['--cluster', 'reshard', first, ...ends])).code).toBe(0);
-      const back = await trib(['reshard', first, '--from', to, '--to', from, '--slots', '200', '--yes']);
-      expect([back.code, back.stderr]).toEqual([0, '']);
-    }
-    await expectAllWell();
-  });
+  it(
+    'moves slots back right after redis-cli has moved them, without losing a key',
+    needs('redis-cli'),
+    async () => {
+      const [from, to] = [live.idOf(1), live.idOf(2)];
+      for (let round = 0; round < 8; round++) {
+        const ends = ['--cluster-from', from, '--cluster-to', to, '--cluster-slots', '200', '--cluster-yes'];
+        expect((await redisCli(['--cluster', 'reshard', first, ...ends])).code).toBe(0);
+        const back = await trib(['reshard', first, '--from', to, '--to', from, '--slots', '200', '--yes']);
+        expect([back.code, back.stderr]).toEqual([0, '']);
+      }
+      await expectAllWell();
+    },
+  );
 });
 
 describe('output through a pipe', () => {

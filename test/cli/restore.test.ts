@@ -1,13 +1,13 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypes } from '../helpers/all-types.ts';
+import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
-import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, signalled, trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -17,7 +17,7 @@ const seed = 20_251_123;
 const keyCount = 800;
 const library = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
 
-describe('trib restore', needs('redis-server'), () => {
+describeOnRedis7('trib restore', (redis7) => {
   let source: Standalone;
   let live: LiveCluster;
   let first: string;
@@ -29,10 +29,14 @@ describe('trib restore', needs('redis-server'), () => {
     work = mkdtempSync(join(tmpdir(), 'trib-restore-'));
     dump = join(work, 'dump');
     mkdirSync(dump);
-    live = await startCluster(5, { nodeTimeoutMs: 3000, directives: [['repl-diskless-sync-delay', '0']] });
+    live = await startCluster(5, {
+      ...redis7,
+      nodeTimeoutMs: 3000,
+      directives: [['repl-diskless-sync-delay', '0']],
+    });
     first = live.addresses[0] ?? '';
     masters = live.ports;
-    source = await startStandalone('redis-server', ['--maxmemory-policy', 'allkeys-lfu']);
+    source = await startStandalone(redis7.engine, ['--maxmemory-policy', 'allkeys-lfu']);
     await loadAllTypes(source.client, keyCount, Date.now() + 3_600_000, seed);
     await source.client.text('FUNCTION', 'LOAD', library);
     expected = await copiesOn([source.port]);
@@ -77,7 +81,7 @@ describe('trib restore', needs('redis-server'), () => {
   it('restores a backup into a cluster with other shards', async () => {
     expect((await trib(['restore', dump, first, '--yes'])).code).toBe(0);
     expect((await trib(['backup', first, join(dir, 'b')])).code).toBe(0);
-    const other = await startCluster(3, { nodeTimeoutMs: 3000 });
+    const other = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000 });
     try {
       const restored = await trib(['restore', join(dir, 'b'), other.addresses[0] ?? '', '--yes', '--json']);
       expect(JSON.parse(restored.stdout)).toMatchObject({
@@ -92,7 +96,7 @@ describe('trib restore', needs('redis-server'), () => {
   });
 
   it('keeps access frequencies and skips expired keys', async () => {
-    const node = await startStandalone('redis-server', ['--maxmemory-policy', 'allkeys-lfu']);
+    const node = await startStandalone(redis7.engine, ['--maxmemory-policy', 'allkeys-lfu']);
     try {
       await node.client.text('SET', 'often', 'v');
       for (let use = 0; use < 3000; use++) await node.client.call('GET', 'often');
@@ -202,7 +206,7 @@ describe('trib restore', needs('redis-server'), () => {
   });
 
   it('refuses keys of other databases, except with --only-db0', async () => {
-    const node = await startStandalone('redis-server');
+    const node = await startStandalone(redis7.engine);
     try {
       await node.client.text('SET', 'here', '1');
       await node.client.text('SELECT', 3);

@@ -1,20 +1,21 @@
+import { needs } from '../helpers/engines.ts';
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
+import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { fillSlots } from '../helpers/filled-slots.ts';
-import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/live-cluster.ts';
 import { type Ran, redisCli, trib } from '../helpers/run.ts';
 import { startTrib } from '../helpers/running-program.ts';
 import { until } from '../helpers/servers.ts';
 
-describe('trib resume', needs('redis-server'), () => {
+describeOnRedis7('trib resume', (redis7) => {
   let live: LiveCluster;
   let seed: string;
   let dir: string;
   beforeAll(async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     seed = live.addresses[0] ?? '';
     await fillSlots(live, 300, 10);
   });
@@ -55,7 +56,7 @@ describe('trib resume', needs('redis-server'), () => {
     expect((await run(...reshardWords(1, 0, slots - 5462))).code).toBe(0);
   };
 
-  it('removes plans that are done or replaced by a newer one', async () => {
+  it('removes plans that are done or replaced by a newer one', needs('redis-cli'), async () => {
     await interrupt(0, 1, 150);
     const [first] = plans();
     // The same command again moves the remaining slots and more.
@@ -74,7 +75,7 @@ describe('trib resume', needs('redis-server'), () => {
     await bringBack();
   });
 
-  it('--yes refuses an old plan, and one after which other slots have moved', async () => {
+  it('--yes refuses an old plan, and one after which other slots have moved', needs('redis-cli'), async () => {
     await interrupt(0, 1, 100);
     const [name = ''] = plans();
     const old = name.replace(/^\d{4}/, (year) => String(Number(year) - 1));

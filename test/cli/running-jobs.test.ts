@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { changePace, type PacedJob } from '../../src/execute/jobs/change-pace.ts';
 import type { PaceChange } from '../../src/execute/jobs/messages.ts';
+import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
 import { describeOn } from '../helpers/engines.ts';
 import { countOpenSlots, fillSlots } from '../helpers/filled-slots.ts';
-import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
 import { type RunningProgram, startProgram, startTrib } from '../helpers/running-program.ts';

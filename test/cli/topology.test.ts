@@ -2,10 +2,10 @@ import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LiveCluster, slotsOf, startAlone } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { expectNothingLost } from '../helpers/intact.ts';
-import { type LiveCluster, slotsOf, startAlone } from '../helpers/live-cluster.ts';
 import { type Ran, redisCli, trib, tribScript } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
 import { startTraffic } from '../helpers/traffic.ts';
@@ -14,7 +14,7 @@ const seed = 20_251_123;
 
 /** Writes a topology file in which n1 to n8 stand for the addresses of the nodes. */
 async function fileOf(live: LiveCluster, name: string, text: string): Promise<string> {
-  const file = join(live.dirOf(0), name);
+  const file = join(live.dir, name);
   await writeFile(
     file,
     text.replaceAll(/\bn(\d)\b/g, (_, number) => live.addresses[Number(number) - 1] ?? ''),
@@ -45,12 +45,12 @@ nodes:
   - { address: n8, replica-of: n3 }
 `;
 
-describe('trib create, diff and apply with a topology file', needs('redis-server'), () => {
+describeOnRedis7('trib create, diff and apply with a topology file', (redis7) => {
   let live: LiveCluster;
   let [zoned, turned] = ['', ''];
   const dataset = makeDataset(6000, seed, Date.now());
   beforeAll(async () => {
-    live = await startAlone(8, { nodeTimeoutMs: 2000 });
+    live = await startAlone(8, { ...redis7, nodeTimeoutMs: 2000 });
     zoned = await fileOf(live, 'zones.yaml', zones);
     turned = await fileOf(live, 'turned.yaml', turnedAround);
   });
@@ -81,7 +81,8 @@ describe('trib create, diff and apply with a topology file', needs('redis-server
     const made = await trib(['create', zoned, '--yes', '--wait']);
     expect([made.code, made.stderr]).toEqual([0, '']);
     await expect(said(made.stdout)).toMatchFileSnapshot('../transcripts/create-from-file.txt');
-    expect((await redisCli(['--cluster', 'check', live.addresses[0] ?? ''])).code).toBe(0);
+    if (redis7.engine === 'redis-server')
+      expect((await redisCli(['--cluster', 'check', live.addresses[0] ?? ''])).code).toBe(0);
     for (const words of [
       ['create', zoned],
       ['diff', zoned],
@@ -194,11 +195,11 @@ describe('trib create, diff and apply with a topology file', needs('redis-server
       '--replicas does not work with a topology file',
     ],
   ])('refuse %s and change nothing', async (_, text, [command = '', ...flags], code, message) => {
-    const before = await redisCli(['-p', String(live.ports[0]), 'cluster', 'slots']);
+    const before = await live.call(0, 'CLUSTER', 'SLOTS');
     const file = await fileOf(live, 'refused.yaml', text);
     const refused = await trib([command, file, ...flags, ...(command === 'diff' ? [] : ['--yes'])]);
     expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
-    expect(await redisCli(['-p', String(live.ports[0]), 'cluster', 'slots'])).toEqual(before);
+    expect(await live.call(0, 'CLUSTER', 'SLOTS')).toEqual(before);
   });
 
   /** Runs trib and kills it after the first slot has moved. */

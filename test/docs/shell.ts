@@ -2,6 +2,7 @@
  * Runs the command lines of a page in a shell with folders of its own. Every address on the page stands for a server
  * on a free port of 127.0.0.1: an empty one is started when a line first mentions its address.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,9 +11,9 @@ import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { SENTINEL_PORT_OFFSET } from '../../src/local/group.ts';
 import type { TestEngine } from '../helpers/engines.ts';
-import { type LiveCluster, startAlone } from '../helpers/live-cluster.ts';
+import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, tribScript } from '../helpers/run.ts';
-import { until } from '../helpers/servers.ts';
+import { type Servers, startServers, until } from '../helpers/servers.ts';
 
 /** A program in the background. */
 export interface Running {
@@ -35,7 +36,8 @@ export class DocShell {
   readonly #engine: TestEngine;
   /** Ports on 127.0.0.1 by the address on the page. */
   readonly #ports = new Map<string, number>();
-  readonly #servers = new Map<number, LiveCluster>();
+  readonly #servers = new Map<number, Servers>();
+  readonly #ids = new Map<number, string>();
   readonly #running = new Set<Running>();
   /** The --dir of each `trib up`, or "". */
   readonly #clusters = new Set<string>();
@@ -92,7 +94,7 @@ export class DocShell {
   /** Returns the ID that a server had when it started, shortened as people do. */
   async idOf(address: string): Promise<string> {
     const port = await this.#portOf(address);
-    return (this.#servers.get(port)?.ids.get(port) ?? '').slice(0, 8);
+    return (this.#ids.get(port) ?? '').slice(0, 8);
   }
 
   /** Lets addresses stand for new, empty servers from now on. */
@@ -186,8 +188,11 @@ export class DocShell {
   async #portOf(address: string): Promise<number> {
     const known = this.#ports.get(address);
     if (known !== undefined) return known;
-    const server = await startAlone(1, { engine: this.#engine, nodeTimeoutMs: 1000 });
-    const [port = 0] = server.ports;
+    const server = await startServers([this.#engine], { nodeTimeoutMs: 1000 });
+    const port = server.nodes[0]?.port ?? 0;
+    const connection = await RawConnection.open(port);
+    this.#ids.set(port, await connection.text('CLUSTER', 'MYID'));
+    connection.close();
     this.#servers.set(port, server);
     this.#ports.set(address, port);
     return port;

@@ -3,8 +3,8 @@
  * instead.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { describeOn } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, trib } from '../helpers/run.ts';
 import { slotTags } from '../helpers/slot-tags.ts';
@@ -20,7 +20,7 @@ describeOn(['valkey-9'], (engine) => {
   let connections: readonly RawConnection[] = [];
   beforeAll(async () => {
     const directives = [
-      ['requirepass', password],
+      ['masterauth', ''],
       ['enable-debug-command', 'yes'],
       // The output buffer limit for replicas cannot be below the size of the backlog.
       ['repl-backlog-size', '16kb'],

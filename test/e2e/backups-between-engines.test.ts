@@ -8,6 +8,7 @@ import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
+import { type LiveCluster, startCluster, textsOf } from '../helpers/clusters.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
 import {
   isRedis6,
@@ -18,7 +19,6 @@ import {
   withFieldExpiry,
   withVectorSets,
 } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster, textsOf } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { type ReadableKey, readData } from '../helpers/readable-data.ts';
 

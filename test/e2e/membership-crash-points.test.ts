@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeById } from '../../src/cluster/topology.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
 import { needs } from '../helpers/engines.ts';
 import { type Ran, trib } from '../helpers/run.ts';
-import { type ClusterWithSpares, startWithSpares } from '../helpers/spares.ts';
 
 // Kills trib after an even sample of its commands, or after each with TRIB_CRASH_POINTS=all.
 const everyPoint = process.env['TRIB_CRASH_POINTS'] === 'all';
@@ -14,7 +14,7 @@ const samples = 3;
 const killer = join(import.meta.dirname, '../helpers/crash-after.mjs');
 const timeLimitMs = everyPoint ? 3_600_000 : 120_000;
 
-let live: ClusterWithSpares;
+let live: LiveCluster;
 let dir = '';
 afterEach(async () => {
   await live?.stop();
@@ -93,7 +93,7 @@ describe('trib resume after kill -9 during membership changes', needs('redis-ser
     'adds a master, gives it slots, drains and removes it',
     async () => {
       dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
-      live = await startWithSpares(3, 1);
+      live = await startCluster(3, { engine: 'redis-server', spares: 1 });
       const spare = live.addresses[3] ?? '';
       const died = await crashThrough([
         {
@@ -122,7 +122,11 @@ describe('trib resume after kill -9 during membership changes', needs('redis-ser
     'replaces a master by a new one, and back',
     async () => {
       dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
-      live = await startWithSpares(4, 1, { directives: [['cluster-migration-barrier', '100']] });
+      live = await startCluster(4, {
+        engine: 'redis-server',
+        spares: 1,
+        directives: [['cluster-migration-barrier', '100']],
+      });
       const replace = (old: number, fresh: number) => ({
         words: ['replace-node', seed(), live.idOf(old), live.addresses[fresh] ?? '', '--yes'],
         expectDone: async () => {

@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../bench/clusters.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib, tribScript } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -13,7 +13,7 @@ describe('trib watch on a terminal', needs('redis-server', 'tmux'), () => {
   let live: LiveCluster;
   let terminal: Terminal;
   beforeAll(async () => {
-    live = await startCluster(6, { replicas: 1, nodeTimeoutMs: 1000 });
+    live = await startCluster(6, { engine: 'redis-server', replicas: 1, nodeTimeoutMs: 1000 });
   });
   afterAll(() => live?.stop());
   beforeEach(async () => {

@@ -1,11 +1,11 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import type { TribEvent } from '../../src/execute/events.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection, type RawReply } from '../helpers/raw-connection.ts';
 
 // Keys of slot 0, the lowest slot of the first master: moving one slot moves them all.
@@ -13,12 +13,12 @@ const tag =
   Array.from({ length: 200_000 }, (_, index) => String(index)).find((text) => keySlot(text) === 0) ?? '';
 const keyOf = (name: string): string => `{${tag}}:${name}`;
 
-describe('Keys on both ends of a move', needs('redis-server'), () => {
+describeOnRedis7('Keys on both ends of a move', (redis7) => {
   let live: LiveCluster;
   let source: RawConnection;
   let target: RawConnection;
   beforeAll(async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     source = await RawConnection.open(live.ports[0] ?? 0);
     target = await RawConnection.open(live.ports[1] ?? 0);
   });

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import type { TribEvent } from '../../src/execute/events.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { startCluster, textsOf } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
 import { describeOn } from '../helpers/engines.ts';
-import { startCluster, textsOf } from '../helpers/live-cluster.ts';
 import { type ClusterMember, MixedCluster } from '../helpers/mixed-cluster.ts';
 import { until } from '../helpers/servers.ts';
 
@@ -108,7 +108,7 @@ describeOn(['redis-server', 'redis-8', 'bundled'], (engine) => {
 
 describeOn(['redis-server'], () => {
   it('An interrupted operation restores cluster-replica-no-failover', async () => {
-    const live = await startCluster(6, { replicas: 1 });
+    const live = await startCluster(6, { engine: 'redis-server', replicas: 1 });
     try {
       await loadDataset(live.ports[0] ?? 0, makeDataset(3000, 20_261_220, Date.now()));
       const settings = (): Promise<string[]> => textsOf(live, 'CONFIG', 'GET', setting);

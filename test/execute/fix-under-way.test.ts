@@ -12,8 +12,8 @@ import {
   isConflict,
   ownersIn,
 } from '../helpers/broken-states.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { faultsOf } from '../helpers/repairs.ts';
 import { trib } from '../helpers/run.ts';
@@ -57,7 +57,7 @@ async function leaveHalfMoved(cluster: LiveCluster): Promise<number> {
 
 describe('A disturbed repair', needs('redis-server'), () => {
   it('completes half-moved slots while a client finds every key and loses no write', async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, { engine: 'redis-server' });
     const tags = slotTags();
     const [port = 0] = live.ports;
     const keyOf = (worker: number, index: number): string =>

@@ -4,9 +4,9 @@ import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../../src/protocol/text/nodes.ts';
 import { sendPing } from '../helpers/bus-packets.ts';
+import { type LiveCluster, startAlone, startCluster } from '../helpers/clusters.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
 import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startAlone, startCluster } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { until } from '../helpers/servers.ts';
 
@@ -28,14 +28,17 @@ describe('Late packets of the source', needs('redis-server'), () => {
 
   async function start(masters: number): Promise<LiveCluster> {
     // The long node timeout prevents nearly all packets but those of the test.
-    live = masters > 2 ? await startCluster(masters, { nodeTimeoutMs: 30_000 }) : await startTwo();
+    live =
+      masters > 2
+        ? await startCluster(masters, { engine: 'redis-server', nodeTimeoutMs: 30_000 })
+        : await startTwo();
     await loadDataset(live.ports[0] ?? 0, dataset);
     return live;
   }
 
   /** Creates a cluster of two masters with plain commands, since trib refuses to. */
   async function startTwo(): Promise<LiveCluster> {
-    const cluster = await startAlone(2, { nodeTimeoutMs: 30_000 });
+    const cluster = await startAlone(2, { engine: 'redis-server', nodeTimeoutMs: 30_000 });
     for (const [index, [first, last]] of [
       [0, 8191],
       [8192, 16383],

@@ -1,17 +1,17 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { TribEvent } from '../../src/execute/events.ts';
 import { check } from '../../src/operations/check/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { needs } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
+import { describeOnRedis7 } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 
-describe('movingSlots', needs('redis-server'), () => {
+describeOnRedis7('movingSlots', (redis7) => {
   let live: LiveCluster;
   beforeAll(async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, redis7);
     await loadDataset(live.ports[0] ?? 0, makeDataset(2000, 1, Date.now()));
   });
   afterAll(() => live?.stop());

@@ -1,11 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
 import { describeOn, serversAnd, type TestEngine } from '../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../helpers/live-cluster.ts';
 import { trib } from '../helpers/run.ts';
 import { type Servers, startServers } from '../helpers/servers.ts';
 
-let live: LiveCluster | undefined;
+let live: Servers | undefined;
 let strangers: readonly Servers[] = [];
 afterEach(async () => {
   for (const servers of [live, ...strangers]) await servers?.stop();
@@ -28,13 +27,19 @@ describe('A cluster restarted at new addresses', () => {
     const title = `is reconnected by trib fix, given the addresses${taken ? ', while other nodes have the former ones' : ''}, without losing a key`;
     it(title, async () => {
       const replicas = replicasOn[engine] ?? 0;
-      live = await startCluster(3 * (1 + replicas), {
-        ...{ engine, replicas, directives },
-        nodeTimeoutMs: 3000,
-      });
+      live = await startServers(Array(3 * (1 + replicas)).fill(engine), { directives, nodeTimeoutMs: 3000 });
+      const created = await trib([
+        'create',
+        ...live.addresses,
+        '--replicas',
+        String(replicas),
+        '--yes',
+        '--wait',
+      ]);
+      expect([created.code, created.stderr]).toEqual([0, '']);
+      const ports = live.nodes.map(({ port }) => port);
       const dataset = makeDataset(300, 7, Date.now());
-      await loadDataset(live.ports[0] ?? 0, dataset);
-      const { ports } = live;
+      await loadDataset(ports[0] ?? 0, dataset);
       const addresses = await live.restartElsewhere(async () => {
         if (!taken) return;
         const started = await Promise.allSettled(ports.map((port) => startServers([engine], { port })));

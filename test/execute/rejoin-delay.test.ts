@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
+import { startCluster } from '../helpers/clusters.ts';
 import { describeOn } from '../helpers/engines.ts';
-import { startPartly } from '../helpers/live-cluster.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
 
 describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
   it('the new master of replace-node serves again at once after a slot had no owner for a moment', async () => {
-    const live = await startPartly(4, 3, { engine, nodeTimeoutMs: 5000 });
+    const live = await startCluster(3, { spares: 1, engine, nodeTimeoutMs: 5000 });
     const connection = await RawConnection.open(live.ports[3] ?? 0);
     try {
       const [old = '', seed = '', , newcomer = ''] = live.addresses;

@@ -59,3 +59,17 @@ export function describeOn<Engine extends TestEngine>(
 ): void {
   for (const engine of engines) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
 }
+
+/** Options for clusters that behave like Redis 7.0. */
+export type Redis7 =
+  | { readonly engine: 'redis-server' }
+  | { readonly engine: 'bundled'; readonly version: 'redis-7.0' };
+
+/** Defines the tests for Redis 7.0, and for bundled nodes limited to that release: slots move with MIGRATE on both. */
+export function describeOnRedis7(title: string, tests: (redis7: Redis7) => void): void {
+  describe(title, () => {
+    describeOn(['bundled', 'redis-server'], (engine) =>
+      tests(engine === 'bundled' ? { engine, version: 'redis-7.0' } : { engine }),
+    );
+  });
+}

@@ -9,10 +9,10 @@ import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
+import { type LiveCluster, startCluster } from './clusters.ts';
 import { lostOf, startWriters } from './confirmed-writes.ts';
 import type { TestEngine } from './engines.ts';
 import { killMaster } from './kill-master.ts';
-import { type LiveCluster, startCluster } from './live-cluster.ts';
 import { RawConnection } from './raw-connection.ts';
 import { until } from './servers.ts';
 
@@ -43,6 +43,7 @@ export async function moveThroughFailover(
   const live = await startCluster(6, {
     replicas: 1,
     engine,
+    processes: true,
     nodeTimeoutMs: 1000,
     directives: [['repl-diskless-sync-delay', '0']],
   });

@@ -1,6 +1,6 @@
 /** Keys in the first slots of a cluster's first master: something to move that takes its time. */
-import type { LiveCluster } from './live-cluster.ts';
-import { textsOf } from './live-cluster.ts';
+import type { LiveCluster } from './clusters.ts';
+import { textsOf } from './clusters.ts';
 import { RawConnection } from './raw-connection.ts';
 import { slotTags } from './slot-tags.ts';
 

@@ -1,6 +1,6 @@
 import { parseInfo } from '../../src/protocol/text/info.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
-import type { LiveCluster } from './live-cluster.ts';
+import type { LiveCluster } from './clusters.ts';
 import { RawConnection } from './raw-connection.ts';
 import { until } from './servers.ts';
 

@@ -5,11 +5,11 @@
 import type { TribEvent } from '../../src/execute/events.ts';
 import type { Step } from '../../src/plan/plan.ts';
 import { type NodeLine, parseNodes } from '../../src/protocol/text/nodes.ts';
+import { type LiveCluster, startCluster } from './clusters.ts';
 import { lostOf, startWriters } from './confirmed-writes.ts';
 import { type DatasetKey, inspectDataset, loadDataset, makeDataset } from './dataset.ts';
 import type { TestEngine } from './engines.ts';
 import { killMaster } from './kill-master.ts';
-import { type LiveCluster, startPartly } from './live-cluster.ts';
 import { RawConnection } from './raw-connection.ts';
 import { until } from './servers.ts';
 import { slotTags } from './slot-tags.ts';
@@ -37,7 +37,9 @@ export interface Scene {
 
 /** `spares` nodes stand beside the cluster. The caller stops `live`. */
 export async function startScene(engine: TestEngine, spares = 0): Promise<Scene> {
-  const live = await startPartly(members + spares, members, {
+  const live = await startCluster(members, {
+    spares,
+    processes: true,
     replicas: 1,
     engine,
     nodeTimeoutMs: 1000,

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { LiveCluster } from './live-cluster.ts';
+import type { LiveCluster } from './clusters.ts';
 import { tribScript } from './run.ts';
 import { until } from './servers.ts';
 

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { describeOn } from '../helpers/engines.ts';
-import { startAlone, startCluster } from '../helpers/live-cluster.ts';
+import { startAlone, startCluster } from '../helpers/clusters.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
+import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, run, trib } from '../helpers/run.ts';
 import { startStandalone } from '../helpers/standalone.ts';
 
@@ -78,10 +79,9 @@ describe('files from version 0.1.0', () => {
     await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
     try {
       expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
-      const called = await run('redis-cli', ['-c', '-p', String(ports[0]), 'FCALL', 'f', '0', 'hello']).catch(
-        () => undefined,
-      );
-      if (called !== undefined) expect(called.stdout.trim()).toBe('hello');
+      const connection = await RawConnection.open(ports[0] ?? 0);
+      expect(await connection.text('FCALL', 'f', 0, 'hello')).toBe('hello');
+      connection.close();
       const plans = copyOf('plans');
       const beside = await startAlone(1, { engine: 'bundled' });
       const single = await startStandalone('bundled');
@@ -129,9 +129,8 @@ describe('files from version 0.1.0', () => {
     }
   });
 
-  it.each(['bundled', 'redis-server'] as const)(
-    '%s loads an RDB file with several databases',
-    async (engine) => {
+  for (const engine of ['bundled', 'redis-server'] as const)
+    it(`${engine} loads an RDB file with several databases`, needs(engine), async () => {
       cpSync(join(released, 'dump.rdb'), join(dir, 'dump.rdb'));
       const server = await startStandalone(engine, ['--dir', dir]);
       try {
@@ -140,8 +139,7 @@ describe('files from version 0.1.0', () => {
       } finally {
         await server.stop();
       }
-    },
-  );
+    });
 
   describeOn(['bundled', 'redis-server'], (engine) => {
     it('restore loads a backup', async () => {

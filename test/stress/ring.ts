@@ -3,15 +3,15 @@
  * at once, beside LOOPS busy processes; every key is looked for at the end.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { startCluster } from '../helpers/clusters.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { startCluster } from '../helpers/live-cluster.ts';
 import { redisCli, trib } from '../helpers/run.ts';
 
 const rounds = Number(process.argv[2] ?? 300);
 const slots = process.argv[3] ?? '60';
 const loops = Number(process.argv[4] ?? 2);
 const dataset = makeDataset(20_000, 7, Date.now());
-const live = await startCluster(3, { nodeTimeoutMs: 1000 });
+const live = await startCluster(3, { engine: 'redis-server', nodeTimeoutMs: 1000 });
 const load: ChildProcess[] = Array.from({ length: loops }, () =>
   spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }),
 );

@@ -9,7 +9,9 @@ export const unitFiles = ['test/{cluster,core,house,plan,sentinel,sim}/**/*.test
 
 /** True if the file calls `needs`, or a helper that does. The runner fails a file with tags that this misses. */
 export function hasNeeds(path: string): boolean {
-  return /\b(?:needs|describeOn|describePlaces|testPage)\b[(<]/.test(readFileSync(path, 'utf8'));
+  return /\b(?:needs|describeOn|describeOnRedis7|describePlaces|testPage)\b[(<]/.test(
+    readFileSync(path, 'utf8'),
+  );
 }
 
 export function filesWithNeeds(): string[] {

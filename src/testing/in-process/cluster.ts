@@ -15,6 +15,7 @@ export interface InProcessOptions {
   readonly masters: number;
   /** Per master. */
   readonly replicas: number;
+  readonly spares: number;
   readonly config: Readonly<Record<string, string>>;
   readonly clock: 'system' | 'manual';
   readonly version: ServerVersion | undefined;
@@ -29,6 +30,7 @@ const leapMs = 20_000;
 
 export class InProcessCluster extends TestCluster {
   readonly nodes: readonly InProcessNode[];
+  readonly spares: readonly InProcessNode[];
   readonly events: TestEvent[] = [];
   /** A failover takes one to two seconds. */
   readonly readyTimeoutMs = 15_000;
@@ -36,12 +38,15 @@ export class InProcessCluster extends TestCluster {
   readonly #clock: VirtualClock | undefined;
   readonly #network = new Network();
 
-  private constructor({ masters, config, clock, version }: InProcessOptions, ports: readonly number[]) {
+  private constructor(
+    { masters, spares, config, clock, version }: InProcessOptions,
+    ports: readonly number[],
+  ) {
     super();
     this.#masters = masters;
     this.#clock = clock === 'manual' ? new VirtualClock(systemClock.nowMs()) : undefined;
     const half = ports.length / 2;
-    this.nodes = ports.slice(0, half).map(
+    const all = ports.slice(0, half).map(
       (port, index): InProcessNode =>
         new InProcessNode({
           port,
@@ -54,18 +59,20 @@ export class InProcessCluster extends TestCluster {
           report: (event) => this.events.push(event),
         }),
     );
+    this.nodes = all.slice(0, half - spares);
+    this.spares = all.slice(half - spares);
   }
 
   static start(options: InProcessOptions): Promise<InProcessCluster> {
-    const { masters, replicas } = options;
-    const count = masters * (1 + replicas) * 2;
+    const { masters, replicas, spares } = options;
+    const count = (masters * (1 + replicas) + spares) * 2;
     return startOnFreePorts(count, (ports) => new InProcessCluster(options, ports));
   }
 
   /** @internal */
   async start(): Promise<void> {
     const masters = this.#masters;
-    await startAll(this.nodes);
+    await startAll([...this.nodes, ...this.spares]);
     const slots = divideSlots(masters);
     const members: Member[] = [];
     for (const [index, { core }] of this.nodes.entries()) {
@@ -115,6 +122,6 @@ export class InProcessCluster extends TestCluster {
 
   /** @internal */
   refresh(): Promise<void> {
-    return settle(this.nodes);
+    return settle([...this.nodes, ...this.spares]);
   }
 }

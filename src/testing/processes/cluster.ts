@@ -13,6 +13,7 @@ export interface ProcessOptions {
   readonly masters: number;
   /** Per master. */
   readonly replicas: number;
+  readonly spares: number;
   readonly config: Readonly<Record<string, string>>;
   /** Path of a redis-server or valkey-server, or its name on the PATH. Undefined: the bundled node. */
   readonly engine: string | undefined;
@@ -27,6 +28,7 @@ const persistence = { appendonly: 'yes', appendfsync: 'no' };
 
 export class ProcessCluster extends TestCluster {
   readonly nodes: readonly ProcessNode[];
+  readonly spares: readonly ProcessNode[];
   readonly readyTimeoutMs = 30_000;
   readonly #processes: Processes;
   /** Connections for the reports of the nodes. */
@@ -34,20 +36,22 @@ export class ProcessCluster extends TestCluster {
   readonly #timer: Timer;
   #refreshing: Promise<void> | undefined;
 
-  private constructor(processes: Processes, { config }: ProcessOptions) {
+  private constructor(processes: Processes, { spares, config }: ProcessOptions) {
     super();
     const credentials = credentialsIn(config);
     const options = { ...defaultClientOptions, credentials, connectTimeoutMs, patienceMs: 0 };
     this.#processes = processes;
     this.#pool = new ClientPool(options, systemClock);
-    this.nodes = processes.ports.map((port) => new ProcessNode(port, credentials, processes, this.#pool));
+    const all = processes.ports.map((port) => new ProcessNode(port, credentials, processes, this.#pool));
+    this.nodes = all.slice(0, all.length - spares);
+    this.spares = all.slice(all.length - spares);
     this.#timer = systemClock.every(refreshEveryMs, () => {
       if (this.#refreshing === undefined) void this.refresh();
     });
   }
 
   static async start(options: ProcessOptions): Promise<ProcessCluster> {
-    const { masters, replicas, engine } = options;
+    const { masters, replicas, spares, engine } = options;
     const { requirepass: _, ...config } = options.config;
     const request = {
       engine: engine === undefined ? ('bundled' as const) : ('redis-server' as const),
@@ -56,9 +60,13 @@ export class ProcessCluster extends TestCluster {
       directives: Object.entries({ ...persistence, ...config }),
       credentials: credentialsIn(options.config),
     };
-    const cluster = new ProcessCluster(await Processes.start(request, masters * (1 + replicas)), options);
+    const cluster = new ProcessCluster(
+      await Processes.start(request, masters * (1 + replicas) + spares),
+      options,
+    );
     try {
-      await cluster.#form(replicas);
+      if (masters > 0) await cluster.#form(replicas);
+      await cluster.ready();
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -72,7 +80,6 @@ export class ProcessCluster extends TestCluster {
     for await (const event of create({ ...request, nodes: this.addresses, credentials }))
       if (event.type === 'finished' && !event.ok)
         throw new TribError('failed', 'The nodes were started, but did not become a cluster without errors.');
-    await this.ready();
   }
 
   get events(): never {
@@ -106,12 +113,17 @@ export class ProcessCluster extends TestCluster {
   /** Masters first: a replica that then has their offset had all data when the refresh began. */
   async #askAll(): Promise<void> {
     const { masters, replicas } = this;
-    for (const nodes of [masters, replicas])
+    for (const nodes of [masters, replicas, this.spares])
       await Promise.all(nodes.map((node) => (node as ProcessNode).refresh()));
   }
 
-  override async stop(): Promise<void> {
+  /** @internal For tests that count the commands of a node. `role` and the like then change only with `ready`. */
+  stopPolling(): void {
     this.#timer.cancel();
+  }
+
+  override async stop(): Promise<void> {
+    this.stopPolling();
     await super.stop();
     await this.#processes.stop();
     this.#pool.close();

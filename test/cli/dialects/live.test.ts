@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
+import { type LiveCluster, startAlone } from '../../helpers/clusters.ts';
 import { needs } from '../../helpers/engines.ts';
-import { type LiveCluster, startAlone } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
@@ -85,7 +85,7 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
   let bench: Bench;
   let source: Standalone;
   beforeAll(async () => {
-    bench = new Bench(await startAlone(8, { nodeTimeoutMs: 1000 }));
+    bench = new Bench(await startAlone(8, { engine: 'redis-server', nodeTimeoutMs: 1000 }));
     source = await startStandalone('redis-server', ['--requirepass', sourcePassword]);
     await source.client.text('AUTH', sourcePassword);
     await source.client.text('ACL', 'SETUSER', 'bob', 'on', `>${sourcePassword}`, '~*', '+@all');
@@ -290,7 +290,7 @@ describe('command lines of redis-trib.rb', needs('redis-server'), () => {
   let bench: Bench;
   let source: Standalone;
   beforeAll(async () => {
-    bench = new Bench(await startAlone(5, { nodeTimeoutMs: 1000 }));
+    bench = new Bench(await startAlone(5, { engine: 'redis-server', nodeTimeoutMs: 1000 }));
     source = await startStandalone('redis-server');
   });
   afterAll(async () => {

@@ -1,18 +1,22 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
+import { describeOnRedis7 } from '../../helpers/engines.ts';
 import { redisCli, trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
-import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
 const library = '#!lua name=mylib\nredis.register_function("f", function() return 1 end)';
 
-describe('trib add-node', needs('redis-server'), () => {
-  let live: ClusterWithSpares;
+describeOnRedis7('trib add-node', (redis7) => {
+  let live: LiveCluster;
   let seed: string;
   beforeAll(async () => {
     // Keep replicas from migrating to other masters.
-    live = await startWithSpares(4, 6, { directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(4, {
+      ...redis7,
+      spares: 6,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     seed = live.addresses[0] ?? '';
     // Three masters with slots; the second has a replica.
     const moved = await trib(['del-node', seed, live.idOf(3), '--drain', '--yes']);
@@ -30,7 +34,7 @@ describe('trib add-node', needs('redis-server'), () => {
       '../../transcripts/add-node.txt',
     );
     expect(String(await live.call(4, 'FUNCTION', 'LIST'))).toContain('mylib');
-    expect((await redisCli(['--cluster', 'check', seed])).code).toBe(0);
+    if (redis7.engine === 'redis-server') expect((await redisCli(['--cluster', 'check', seed])).code).toBe(0);
   });
 
   it('returns when all nodes know the new master, so a rebalance can follow at once', async () => {
@@ -39,13 +43,15 @@ describe('trib add-node', needs('redis-server'), () => {
       0,
       expect.objectContaining({ ok: true, operation: 'add-node', outcome: 'done' }),
     ]);
-    // Also for redis-cli, which queries each node only once.
     const words = ['rebalance', live.addresses[1] ?? ''];
-    const theirs = await redisCli([
-      ...['--cluster', ...words, '--cluster-use-empty-masters', '--cluster-simulate'],
-      ...['--cluster-weight', `${live.idOf(4)}=0`],
-    ]);
-    expect(theirs.stdout).toContain('across 5 nodes');
+    // Also for redis-cli, which queries each node only once.
+    if (redis7.engine === 'redis-server') {
+      const theirs = await redisCli([
+        ...['--cluster', ...words, '--cluster-use-empty-masters', '--cluster-simulate'],
+        ...['--cluster-weight', `${live.idOf(4)}=0`],
+      ]);
+      expect(theirs.stdout).toContain('across 5 nodes');
+    }
     const ours = await trib([...words, '--use-empty-masters', '--weight', `${live.idOf(4)}=0`, '--dry-run']);
     expect([ours.code, ours.stdout]).toEqual([0, expect.stringContaining(live.addresses[5] ?? '')]);
   });
@@ -162,7 +168,7 @@ describe('trib add-node', needs('redis-server'), () => {
 
 describe('trib add-node with bundled nodes', () => {
   it('adds masters and replicas to a cluster of bundled nodes', async () => {
-    const live = await startWithSpares(3, 2, { engine: 'bundled' });
+    const live = await startCluster(3, { spares: 2, engine: 'bundled' });
     try {
       const [seed = '', , , master = '', replica = ''] = live.addresses;
       const added = await trib(['add-node', master, seed]);

@@ -1,15 +1,15 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
-import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/engines.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/intact.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
-import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 import { startTraffic } from '../../helpers/traffic.ts';
 
-let live: ClusterWithSpares;
+let live: LiveCluster;
 afterEach(() => live?.stop());
 
 /** Several node timeouts, in which a removed node must not return. */
@@ -36,10 +36,15 @@ async function expectToStay(port: number, ...others: number[]): Promise<void> {
   }
 }
 
-describe('trib del-node', needs('redis-server'), () => {
+describeOnRedis7('trib del-node', (redis7) => {
   it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
     // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
-    live = await startWithSpares(6, 2, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(6, {
+      ...redis7,
+      spares: 2,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     const seed = live.addresses[0] ?? '';
     expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
     const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
@@ -59,7 +64,11 @@ describe('trib del-node', needs('redis-server'), () => {
   });
 
   it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
-    live = await startWithSpares(6, 0, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     const [seed = ''] = live.addresses;
     const dataset = makeDataset(5000, 20_261_120, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
@@ -83,7 +92,8 @@ describe('trib del-node', needs('redis-server'), () => {
   });
 
   it('removes a node that is down, but not one that still owns slots', async () => {
-    live = await startWithSpares(4, 0, {
+    live = await startCluster(4, {
+      ...redis7,
       replicas: 0,
       directives: [['cluster-require-full-coverage', 'no']],
     });
@@ -110,7 +120,7 @@ describe('trib del-node', needs('redis-server'), () => {
   });
 
   it('refuses data loss and invalid input, and changes nothing', async () => {
-    live = await startWithSpares(3, 1);
+    live = await startCluster(3, { ...redis7, spares: 1 });
     const [seed = ''] = live.addresses;
     const refusal = async (...words: string[]): Promise<[number | null, string]> => {
       const before = await live.fingerprint(0, 1, 2, 3);
@@ -158,7 +168,7 @@ describe('trib del-node', needs('redis-server'), () => {
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
   it('trib del-node drains and removes a master', async () => {
-    live = await startWithSpares(4, 0, { engine });
+    live = await startCluster(4, { engine });
     const [, seed = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_121, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);

@@ -1,11 +1,11 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/engines.ts';
 import { trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
-import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
-let live: ClusterWithSpares;
+let live: LiveCluster;
 afterEach(() => live?.stop());
 
 async function replicaOf(index: number): Promise<number> {
@@ -18,9 +18,13 @@ async function failing(index: number, by: number): Promise<boolean> {
   return lines.some((line) => line.startsWith(live.idOf(index)) && /\bfail\b(?!\?)/.test(line));
 }
 
-describe('trib failover', needs('redis-server'), () => {
+describeOnRedis7('trib failover', (redis7) => {
   it('returns when all nodes agree on the new master and the old one replicates from it, without losing a write', async () => {
-    live = await startWithSpares(6, 0, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     const [seed = ''] = live.addresses;
     const replica = await replicaOf(0);
     const done = await trib(['failover', seed, live.addresses[replica] ?? '']);
@@ -55,7 +59,8 @@ describe('trib failover', needs('redis-server'), () => {
   });
 
   it('--takeover works without a majority, and the error of --force explains why it cannot', async () => {
-    live = await startWithSpares(6, 0, {
+    live = await startCluster(6, {
+      ...redis7,
       replicas: 1,
       nodeTimeoutMs: 500,
       // Prevent automatic failovers.
@@ -89,7 +94,8 @@ describe('trib failover', needs('redis-server'), () => {
   });
 
   it('--force promotes the replica of a dead master', async () => {
-    live = await startWithSpares(6, 0, {
+    live = await startCluster(6, {
+      ...redis7,
       replicas: 1,
       nodeTimeoutMs: 500,
       directives: [['cluster-replica-no-failover', 'yes']],
@@ -106,7 +112,7 @@ describe('trib failover', needs('redis-server'), () => {
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
   it('trib failover promotes a replica', async () => {
-    live = await startWithSpares(3, 1, { engine });
+    live = await startCluster(3, { spares: 1, engine });
     const seed = live.addresses[1] ?? '';
     const follow = ['add-node', live.addresses[3] ?? '', seed, '--replica', '--master-id', live.idOf(0)];
     expect((await trib(follow)).code).toBe(0);

@@ -6,33 +6,32 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
+import { describeOnRedis7, needs } from '../../helpers/engines.ts';
 import { trib } from '../../helpers/run.ts';
-import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
-let live: ClusterWithSpares;
+let live: LiveCluster;
 afterEach(() => live?.stop());
 
 async function timeoutOf(index: number): Promise<string> {
   return String(await live.call(index, 'CONFIG', 'GET', 'cluster-node-timeout')).split(',')[1] ?? '';
 }
 
-/** Suspends the process: its port accepts connections but never replies. */
+/** Suspends the node: its port accepts connections but never replies. */
 async function standingStill(index: number, work: () => Promise<void>): Promise<void> {
-  const pid = live.nodes[index]?.pid ?? 0;
-  process.kill(pid, 'SIGSTOP');
+  live.nodes[index]?.pause();
   try {
     await work();
   } finally {
-    process.kill(pid, 'SIGCONT');
+    live.nodes[index]?.resume();
   }
 }
 
-describe('trib set-timeout', needs('redis-server'), () => {
+describeOnRedis7('trib set-timeout', (redis7) => {
   it('prints the lines of redis-cli, and reports nodes that cannot save the timeout', async () => {
-    live = await startWithSpares(3, 0);
+    live = await startCluster(3, redis7);
     const [seed = ''] = live.addresses;
     const set = await trib(['set-timeout', seed, '2500']);
     expect([set.code, set.stderr]).toEqual([0, '']);
@@ -49,7 +48,7 @@ describe('trib set-timeout', needs('redis-server'), () => {
   });
 
   it('exits 1 if a node fails, and sets the others', async () => {
-    live = await startWithSpares(3, 0);
+    live = await startCluster(3, redis7);
     const [seed = ''] = live.addresses;
     await live.call(1, 'ACL', 'SETUSER', 'default', '-config|set');
     await live.kill(2);
@@ -78,43 +77,44 @@ describe('trib set-timeout', needs('redis-server'), () => {
 });
 
 describe('trib set-timeout with configuration files', () => {
-  const programs: [string, string[]][] = [
-    ['bundled node', [process.execPath, join(root, 'bin/trib-node.js')]],
-    ['redis-server', ['redis-server']],
-  ];
+  const programs = [
+    ['bundled node', 'bundled', [process.execPath, join(root, 'bin/trib-node.js')]],
+    ['redis-server', 'redis-server', ['redis-server']],
+  ] as const;
 
-  it.each(programs)('saves the timeout to the configuration file of a %s', async (_, program) => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-conf-'));
-    const [port = 0] = await freePorts(1, systemRandom);
-    const file = join(dir, 'node.conf');
-    const lines = [
-      `port ${port}`,
-      'bind 127.0.0.1',
-      'cluster-enabled yes',
-      'cluster-node-timeout 1000',
-      'save ""',
-    ];
-    writeFileSync(file, `${lines.join('\n')}\n`);
-    const [name = '', ...words] = program;
-    const child = spawn(name, [...words, file], { cwd: dir, stdio: 'ignore' });
-    try {
-      const address = `127.0.0.1:${port}`;
-      expect((await trib(['wait', address, '--for', 'converged'])).code).toBe(0);
-      const set = await trib(['set-timeout', address, '4000']);
-      expect([set.code, set.stderr, set.stdout]).toEqual([0, '', expect.not.stringContaining('[WARNING]')]);
-      expect(readFileSync(file, 'utf8')).toContain('cluster-node-timeout 4000');
-    } finally {
-      const ended = once(child, 'exit');
-      child.kill('SIGKILL');
-      await ended;
-      rmSync(dir, { recursive: true, force: true });
-    }
-  });
+  for (const [title, engine, program] of programs)
+    it(`saves the timeout to the configuration file of a ${title}`, needs(engine), async () => {
+      const dir = mkdtempSync(join(tmpdir(), 'trib-conf-'));
+      const [port = 0] = await freePorts(1, systemRandom);
+      const file = join(dir, 'node.conf');
+      const lines = [
+        `port ${port}`,
+        'bind 127.0.0.1',
+        'cluster-enabled yes',
+        'cluster-node-timeout 1000',
+        'save ""',
+      ];
+      writeFileSync(file, `${lines.join('\n')}\n`);
+      const [name = '', ...words] = program;
+      const child = spawn(name, [...words, file], { cwd: dir, stdio: 'ignore' });
+      try {
+        const address = `127.0.0.1:${port}`;
+        expect((await trib(['wait', address, '--for', 'converged'])).code).toBe(0);
+        const set = await trib(['set-timeout', address, '4000']);
+        expect([set.code, set.stderr, set.stdout]).toEqual([0, '', expect.not.stringContaining('[WARNING]')]);
+        expect(readFileSync(file, 'utf8')).toContain('cluster-node-timeout 4000');
+      } finally {
+        const ended = once(child, 'exit');
+        child.kill('SIGKILL');
+        await ended;
+        rmSync(dir, { recursive: true, force: true });
+      }
+    });
 });
 
-describe('trib wait', needs('redis-server'), () => {
+describeOnRedis7('trib wait', (redis7) => {
   it('returns when the condition holds, or exits 6 and lists what is missing', async () => {
-    live = await startWithSpares(6, 0, { replicas: 1 });
+    live = await startCluster(6, { ...redis7, replicas: 1 });
     const [seed = ''] = live.addresses;
     const ready = await trib(['wait', seed, '--for', 'ok', '--for', 'converged', '--for', 'replicas']);
     expect([ready.code, ready.stderr, ready.stdout]).toEqual([0, '', '[OK] The cluster is ready.\n']);
@@ -147,16 +147,16 @@ describe('trib wait', needs('redis-server'), () => {
     const wrong = await trib(['wait', '127.0.0.1:1', '--for', 'peace']);
     expect([wrong.code, wrong.stderr]).toEqual([2, expect.stringContaining('ok, converged, replicas')]);
     expect((await trib(['wait'])).code).toBe(2);
-    live = await startWithSpares(3, 0);
+    live = await startCluster(3, redis7);
     await live.call(0, 'ACL', 'SETUSER', 'default', '-cluster');
     const refused = await trib(['wait', live.addresses[0] ?? '', '--timeout', '20000']);
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('NOPERM')]);
   });
 });
 
-describe('trib call', needs('redis-server'), () => {
+describeOnRedis7('trib call', (redis7) => {
   it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
-    live = await startWithSpares(3, 0);
+    live = await startCluster(3, redis7);
     const [seed = ''] = live.addresses;
     const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
     expect(JSON.parse(aliases.stdout).replies).toHaveLength(3);

@@ -1,19 +1,24 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
-import { allEngines, describeOn, needs } from '../../helpers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/engines.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/intact.ts';
 import { trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
-import { type ClusterWithSpares, startWithSpares } from '../../helpers/spares.ts';
 import { startTraffic } from '../../helpers/traffic.ts';
 
-let live: ClusterWithSpares;
+let live: LiveCluster;
 afterEach(() => live?.stop());
 
-describe('trib replace-node and drain', needs('redis-server'), () => {
+describeOnRedis7('trib replace-node and drain', (redis7) => {
   it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
-    live = await startWithSpares(6, 2, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(6, {
+      ...redis7,
+      spares: 2,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     const seed = live.addresses[1] ?? '';
     const dataset = makeDataset(3000, 20_261_123, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
@@ -51,7 +56,11 @@ describe('trib replace-node and drain', needs('redis-server'), () => {
   });
 
   it('refuses a used new node, an unknown or unreachable old one, and missing arguments', async () => {
-    live = await startWithSpares(3, 1, { directives: [['cluster-require-full-coverage', 'no']] });
+    live = await startCluster(3, {
+      ...redis7,
+      spares: 1,
+      directives: [['cluster-require-full-coverage', 'no']],
+    });
     const [seed = '', , , spare = ''] = live.addresses;
     const refusal = async (...words: string[]): Promise<[number | null, string]> => {
       const before = await live.fingerprint(0, 1, 3);
@@ -85,7 +94,11 @@ describe('trib replace-node and drain', needs('redis-server'), () => {
   });
 
   it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
-    live = await startWithSpares(8, 0, { replicas: 1, directives: [['cluster-migration-barrier', '100']] });
+    live = await startCluster(8, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
     const [seed = ''] = live.addresses;
     const moved = ['reshard', seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', '1000', '--yes'];
     expect((await trib(moved)).code).toBe(0);
@@ -114,7 +127,7 @@ describe('trib replace-node and drain', needs('redis-server'), () => {
   });
 
   it('drain reports a drained master that became a replica', async () => {
-    live = await startWithSpares(4, 0);
+    live = await startCluster(4, redis7);
     await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
     const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
     expect([drained.code, drained.stderr]).toEqual([0, '']);
@@ -127,7 +140,7 @@ describe('trib replace-node and drain', needs('redis-server'), () => {
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
   it('trib replace-node replaces a master under traffic without losing a write', async () => {
-    live = await startWithSpares(3, 1, { engine });
+    live = await startCluster(3, { spares: 1, engine });
     const [, seed = '', , spare = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_124, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { withoutPasswords } from '../../../src/operations/call/cli.ts';
+import { countKeys, startCluster } from '../../helpers/clusters.ts';
 import { describeOn } from '../../helpers/engines.ts';
-import { countKeys, startCluster } from '../../helpers/live-cluster.ts';
 import { type LiveGroup, startGroup } from '../../helpers/live-group.ts';
 import { trib } from '../../helpers/run.ts';
 
@@ -37,7 +37,7 @@ describeOn(['redis-server'], (engine) => {
   });
 
   it('trib import finds the master through a Sentinel', async () => {
-    const live = await startCluster(3);
+    const live = await startCluster(3, { engine: 'redis-server' });
     try {
       const master = group.servers[2];
       for (let number = 0; number < 20; number++) await group.call(master, 'SET', `key:${number}`, 'value');

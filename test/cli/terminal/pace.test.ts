@@ -1,9 +1,9 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { RunningJob } from '../../../src/execute/jobs/running-jobs.ts';
 import { isRunning } from '../../../src/local/process.ts';
+import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/clusters.ts';
 import { needs } from '../../helpers/engines.ts';
 import { countOpenSlots, fillSlots } from '../../helpers/filled-slots.ts';
-import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/live-cluster.ts';
 import { trib } from '../../helpers/run.ts';
 import { startTrib } from '../../helpers/running-program.ts';
 import { until } from '../../helpers/servers.ts';
@@ -17,7 +17,7 @@ describe('a reshard on a terminal', needs('redis-server', 'tmux'), () => {
   let seed: string;
   let terminal: Terminal;
   beforeAll(async () => {
-    live = await startCluster(3);
+    live = await startCluster(3, { engine: 'redis-server' });
     seed = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());

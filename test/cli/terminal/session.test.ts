@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LiveCluster, startAlone } from '../../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
 import { needs } from '../../helpers/engines.ts';
-import { type LiveCluster, startAlone } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { openTerminal, steady, type Terminal } from '../../helpers/terminal.ts';
 
@@ -46,7 +46,7 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server', 'tmux'
   let terminal: Terminal;
   let seed = '';
   beforeAll(async () => {
-    live = await startAlone(7, { nodeTimeoutMs: 1000 });
+    live = await startAlone(7, { engine: 'redis-server', nodeTimeoutMs: 1000 });
     seed = live.addresses[0] ?? '';
     terminal = await openTerminal({ columns });
   });

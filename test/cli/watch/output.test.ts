@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type LiveCluster, startCluster } from '../../helpers/clusters.ts';
 import { needs } from '../../helpers/engines.ts';
-import { type LiveCluster, startCluster } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { trib } from '../../helpers/run.ts';
 import { until } from '../../helpers/servers.ts';
@@ -12,11 +12,7 @@ describe('trib watch without a terminal', () => {
   let live: LiveCluster;
   let first: string;
   beforeAll(async () => {
-    const directives: [string, string][] = [
-      ['requirepass', password],
-      ['masterauth', password],
-    ];
-    live = await startCluster(6, { replicas: 1, engine: 'bundled', password, directives });
+    live = await startCluster(6, { replicas: 1, engine: 'bundled', password });
     first = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());
@@ -109,7 +105,7 @@ async function untilWatched(port: number): Promise<void> {
 
 describe('load of trib watch', needs('redis-server'), () => {
   it('is a few short commands a second for each node', async () => {
-    const live = await startCluster(3);
+    const live = await startCluster(3, { engine: 'redis-server' });
     try {
       const connection = await RawConnection.open(live.ports[1] ?? 0);
       await connection.text('CONFIG', 'RESETSTAT');

@@ -8,8 +8,8 @@ import { type RunningJob, runningJobs } from '../../../src/execute/jobs/running-
 import { Pace } from '../../../src/execute/migrate/pace.ts';
 import { defaultMoveOptions, reshard } from '../../../src/index.ts';
 import type { Credentials } from '../../../src/protocol/text/addresses.ts';
+import { type LiveCluster, startCluster, textsOf } from '../../helpers/clusters.ts';
 import { allEngines, describeOn } from '../../helpers/engines.ts';
-import { type LiveCluster, startCluster, textsOf } from '../../helpers/live-cluster.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { until } from '../../helpers/servers.ts';
 import { slotTags } from '../../helpers/slot-tags.ts';

@@ -1,3 +1,4 @@
+import { on } from '../../../helpers/engines.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { RawReplies } from '../../../helpers/compat.ts';
 import { describeOn } from '../../../helpers/engines.ts';
