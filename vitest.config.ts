@@ -6,7 +6,10 @@ export default defineConfig({
   test: {
     // The tiers; docs/development.md explains them.
     projects: [
-      { extends: true, test: { name: 'unit', include: unitFiles } },
+      {
+        extends: true,
+        test: { name: 'unit', include: unitFiles, setupFiles: ['test/tiers/no-processes.ts'] },
+      },
       { extends: true, test: { name: 'bundled', include: ['test/**/*.test.ts'], exclude: unitFiles } },
       { extends: true, test: { name: 'servers', include: filesWithNeeds() } },
     ],

@@ -4,8 +4,8 @@ import { spawn, spawnSync } from 'node:child_process';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type SentinelGroup, startSentinel } from '../../src/testing/index.ts';
 import { needs } from '../helpers/engines.ts';
-import { type SentinelGroup, startGroup } from '../helpers/sentinels.ts';
 import { until } from '../helpers/servers.ts';
 
 /** Debian installs redis-py for its own Python, which may not be the first one on the PATH. */
@@ -35,23 +35,29 @@ while not select.select([sys.stdin], [], [], 0.05)[0]:
 print(master.get("written").decode(), flush=True)
 `;
 
-const three = ['bundled', 'bundled', 'bundled'] as const;
-
 describe('a failover by Sentinels', () => {
   let group: SentinelGroup;
   let ends: (() => unknown)[];
 
   beforeEach(async () => {
     ends = [];
-    group = await startGroup({ servers: three, sentinels: three });
+    group = await startSentinel({ replicas: 2 });
   });
   afterEach(async () => {
     for (const end of ends) await end();
     await group.stop();
   });
 
+  /** Kills the master when the replicas have its writes, and returns the port of its successor. */
+  async function failOver(): Promise<number> {
+    await group.ready();
+    await group.master.kill();
+    await group.ready();
+    return group.master.port;
+  }
+
   it('is followed by ioredis, which reads from replicas and receives messages, too', async () => {
-    const sentinels = group.sentinels.map(({ port }) => ({ host: '127.0.0.1', port }));
+    const sentinels = group.addresses;
     const open = (role: 'master' | 'slave'): Redis => {
       const client = new Redis({ sentinels, name: 'mymaster', role, maxRetriesPerRequest: null });
       // Reports each attempt to connect to the old master.
@@ -66,7 +72,7 @@ describe('a failover by Sentinels', () => {
     await writer.set('before', 'failover');
     await until(async () => (await reader.get('before')) === 'failover', 'the write on a replica');
 
-    const port = await group.failOver();
+    const port = await failOver();
     await until(async () => (await writer.info('server')).includes(`tcp_port:${port}`), 'the new master');
     expect(await writer.get('before')).toBe('failover');
     await writer.set('after', 'failover');
@@ -78,13 +84,13 @@ describe('a failover by Sentinels', () => {
   it('is followed by node-redis', async () => {
     const client = createSentinel({
       name: 'mymaster',
-      sentinelRootNodes: group.sentinels.map(({ port }) => ({ host: '127.0.0.1', port })),
+      sentinelRootNodes: group.addresses,
     });
     client.on('error', () => {});
     await client.connect();
     ends.push(() => client.destroy());
     await client.set('before', 'failover');
-    await group.failOver();
+    await failOver();
     await until(
       () =>
         client
@@ -107,9 +113,9 @@ describe('a failover by Sentinels', () => {
     python.stdout.on('data', (chunk: Buffer) => {
       output += String(chunk);
     });
-    const [before] = await group.masterPorts();
+    const before = group.master.port;
     await until(() => output === `${before}\n`, 'a write');
-    const after = await group.failOver();
+    const after = await failOver();
     await until(() => output === `${before}\n${after}\n`, 'a write after the failover');
     python.stdin.end();
     await until(() => output.endsWith('\nby redis-py\n'), 'the written value');

@@ -1,10 +1,12 @@
 /** Runs the steps of action.yml as GitHub does: with bash, and with outputs in a file. */
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { needs } from '../helpers/engines.ts';
 import { trib } from '../helpers/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -48,7 +50,7 @@ async function runAction(
   return { code, outputs: readFileSync(outputFile, 'utf8') };
 }
 
-it('starts a cluster and returns its addresses', async () => {
+it('starts a cluster and returns its addresses', needs('bash'), async () => {
   const { code, outputs } = await runAction({ port: '0', replicas: '0' });
   try {
     expect([code, outputs]).toEqual([0, expect.stringMatching(/^addresses=(127\.0\.0\.1:\d+,?){3}\n$/)]);
@@ -59,6 +61,6 @@ it('starts a cluster and returns its addresses', async () => {
   }
 });
 
-it('fails if an input is wrong', async () => {
+it('fails if an input is wrong', needs('bash'), async () => {
   expect(await runAction({ port: '0', masters: 'three' })).toEqual({ code: 2, outputs: '' });
 });

@@ -1,4 +1,5 @@
 /** Runs the instructions of the Dockerfile in a folder, because the tests need no Docker. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,6 +8,7 @@ import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { needs } from '../helpers/engines.ts';
 import { outputOf } from '../helpers/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -21,7 +23,10 @@ async function firstOfFreePorts(): Promise<number> {
   }
 }
 
-it('the Dockerfile installs trib and starts a healthy cluster', async () => {
+it('the Dockerfile installs trib and starts a healthy cluster', {
+  ...needs('time'),
+  timeout: 900_000,
+}, async () => {
   const context = mkdtempSync(join(tmpdir(), 'trib-docker-'));
   const image = join(context, 'image');
   mkdirSync(image);

@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { until } from '../helpers/servers.ts';
 
 const run = promisify(execFile);
 
-describe('the executable of npm run package', () => {
+describe('the executable of npm run package', needs('time'), () => {
   const dir = mkdtempSync(join(tmpdir(), 'trib-executable-'));
   const program = join(dir, 'trib');
   const trib = (...words: string[]): Promise<{ stdout: string }> =>

@@ -215,7 +215,7 @@ describeOnRedis7('trib backup', (redis7) => {
     }
   });
 
-  it('keeps nothing if slots change owners meanwhile', async () => {
+  it('keeps nothing if slots change owners meanwhile', needs('time'), async () => {
     const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
     const delayed = (microseconds: number): Promise<unknown> =>
       Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
-import { describeOn } from '../helpers/engines.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
 import { watchUntil } from '../helpers/watch-lines.ts';
@@ -30,7 +30,7 @@ async function startWriting(port: number, hot: readonly string[]): Promise<() =>
 }
 
 describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
-  describe('balance by load', () => {
+  describe('balance by load', needs('time'), () => {
     let live: LiveCluster;
     let first: string;
     beforeAll(async () => {

@@ -15,7 +15,8 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
   let live: LiveCluster;
   let seed: string;
   beforeAll(async () => {
-    live = await startCluster(6, { ...redis7, replicas: 1 });
+    // The transcripts have the replicas where trib create puts them.
+    live = await startCluster(6, { ...redis7, processes: true, replicas: 1 });
     seed = live.addresses[0] ?? '';
     await on(0, 'SET', '{06S}', 'value');
   });

@@ -44,7 +44,7 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
     expect(ran.stdout).toContain('[OK] 0 keys in 3 masters.');
   });
 
-  it('skips a node that accepts connections but never replies', async () => {
+  it('skips a node that accepts connections but never replies', needs('time'), async () => {
     const silent = createServer(() => {});
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const address = silent.address();
@@ -59,7 +59,7 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
     }
   });
 
-  it('queries all nodes in parallel, so hanging nodes cost little time', async () => {
+  it('queries all nodes in parallel, so hanging nodes cost little time', needs('time'), async () => {
     const timed = async (): Promise<[ran: Ran, tookMs: number]> => {
       const startMs = performance.now();
       const ran = await withPassword(['check', live.addresses[0] ?? '']);

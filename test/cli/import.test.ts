@@ -1,4 +1,3 @@
-import { needs } from '../helpers/engines.ts';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +7,7 @@ import { loadAllTypes } from '../helpers/all-types.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
-import { describeOnRedis7 } from '../helpers/engines.ts';
+import { describeOnRedis7, needs } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, redisCli, signalled, trib } from '../helpers/run.ts';
 import { scriptedServer } from '../helpers/scripted-server.ts';
@@ -120,7 +119,7 @@ describeOnRedis7('trib import', (redis7) => {
     owner.close();
   });
 
-  it('follows slots that move during the import', async () => {
+  it('follows slots that move during the import', needs('time'), async () => {
     await source.client.text('DEBUG', 'POPULATE', 60_000, 'key', 100);
     const words = ['reshard', first, '--from', 'all', '--to', live.idOf(2), '--slots', '3000', '--yes'];
     const [moved, imported] = await Promise.all([trib(words), trib(['import', first, ...from, '--yes'])]);
@@ -132,7 +131,7 @@ describeOnRedis7('trib import', (redis7) => {
   it.each<[string, string[]]>([
     ['with --copy', ['--copy']],
     ['without --copy', []],
-  ])('trib resume continues after kill -9 %s', async (_, more) => {
+  ])('trib resume continues after kill -9 %s', needs('time'), async (_, more) => {
     await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
     const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
     await signalled(words, 'SIGKILL', someThere);
@@ -143,7 +142,7 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '100000' : '0');
   });
 
-  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
+  it('SIGINT finishes the keys in progress and prints the command to continue', needs('time'), async () => {
     await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
     const ended = await signalled(
       ['import', first, ...from, '--yes', '--pipeline', '20'],
@@ -212,7 +211,7 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await keysThere()).toBe(0);
   });
 
-  it('reports a source that cannot connect to the masters', async () => {
+  it('reports a source that cannot connect to the masters', needs('time'), async () => {
     const cut = await scriptedServer(([name = '']) => {
       switch (name.toUpperCase()) {
         case 'INFO':

@@ -139,6 +139,7 @@ describeOnRedis7('trib reshard', (redis7) => {
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
     '%s finishes the slots in progress and prints the command to continue',
+    needs('time'),
     async (signal) => {
       const before = await countsOf();
       const ended = await interrupted(
@@ -184,57 +185,61 @@ describeOnRedis7('trib reshard', (redis7) => {
     },
   );
 
-  it('trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits', async () => {
-    const file = join(live.dir, 'plan.json');
-    const before = await countsOf();
-    const killed = await interrupted(
-      [
+  it(
+    'trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits',
+    needs('time'),
+    async () => {
+      const file = join(live.dir, 'plan.json');
+      const before = await countsOf();
+      const killed = await interrupted(
+        [
+          'reshard',
+          first,
+          '--from',
+          live.idOf(1),
+          '--to',
+          live.idOf(0),
+          '--slots',
+          '2500',
+          '--yes',
+          '--pipeline',
+          '1',
+          '--plan',
+          file,
+        ],
+        'SIGKILL',
+      );
+      expect(killed.code).toBe(null);
+      expect((await countsOf())[0]).toBeLessThan((before[0] ?? 0) + 2500);
+      expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
+      const applied = await trib(['apply', file, '--yes']);
+      expect([applied.code, applied.stderr]).toEqual([0, '']);
+      expect((await countsOf())[0]).toBe((before[0] ?? 0) + 2500);
+      await expectAllWell();
+      const again = await trib(['apply', file, '--yes']);
+      expect([again.code, again.stdout.match(/^Moving slot/gm)]).toEqual([0, null]);
+
+      const elsewhere = await trib([
         'reshard',
         first,
         '--from',
-        live.idOf(1),
-        '--to',
         live.idOf(0),
+        '--to',
+        live.idOf(2),
         '--slots',
-        '2500',
+        '4096',
         '--yes',
-        '--pipeline',
-        '1',
-        '--plan',
-        file,
-      ],
-      'SIGKILL',
-    );
-    expect(killed.code).toBe(null);
-    expect((await countsOf())[0]).toBeLessThan((before[0] ?? 0) + 2500);
-    expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
-    const applied = await trib(['apply', file, '--yes']);
-    expect([applied.code, applied.stderr]).toEqual([0, '']);
-    expect((await countsOf())[0]).toBe((before[0] ?? 0) + 2500);
-    await expectAllWell();
-    const again = await trib(['apply', file, '--yes']);
-    expect([again.code, again.stdout.match(/^Moving slot/gm)]).toEqual([0, null]);
-
-    const elsewhere = await trib([
-      'reshard',
-      first,
-      '--from',
-      live.idOf(0),
-      '--to',
-      live.idOf(2),
-      '--slots',
-      '4096',
-      '--yes',
-    ]);
-    expect(elsewhere.code).toBe(0);
-    const now = await countsOf();
-    const stale = await trib(['apply', file, '--yes']);
-    expect([stale.code, stale.stderr]).toEqual([
-      5,
-      expect.stringContaining('The plan no longer fits the cluster'),
-    ]);
-    expect(await countsOf()).toEqual(now);
-  });
+      ]);
+      expect(elsewhere.code).toBe(0);
+      const now = await countsOf();
+      const stale = await trib(['apply', file, '--yes']);
+      expect([stale.code, stale.stderr]).toEqual([
+        5,
+        expect.stringContaining('The plan no longer fits the cluster'),
+      ]);
+      expect(await countsOf()).toEqual(now);
+    },
+  );
 
   it('trib resume finishes the plan after kill -9', async () => {
     const before = await countsOf();

@@ -7,7 +7,7 @@ import { loadAllTypes } from '../helpers/all-types.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { ownerPorts } from '../helpers/dataset.ts';
-import { describeOnRedis7 } from '../helpers/engines.ts';
+import { describeOnRedis7, needs, type TestEngine } from '../helpers/engines.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { goOnWords, signalled, trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -238,10 +238,10 @@ describeOnRedis7('trib restore', (redis7) => {
     expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
   });
 
-  it('follows slots that move during the restore', async () => {
+  it('follows slots that move during the restore', needs('time'), async () => {
     const many = join(dir, 'many');
     mkdirSync(many);
-    await makeDump(join(many, 'dump.rdb'), 60_000, 100);
+    await makeDump(redis7.engine, join(many, 'dump.rdb'), 60_000, 100);
     const words = ['reshard', first, '--from', 'all', '--to', live.idOf(4), '--slots', '4000', '--yes'];
     const [moved, restored] = await Promise.all([
       trib(words),
@@ -253,8 +253,8 @@ describeOnRedis7('trib restore', (redis7) => {
     expect((await trib(['check', first])).code).toBe(0);
   });
 
-  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
-    await makeDump(join(dir, 'dump.rdb'), 150_000, 50);
+  it('SIGINT finishes the keys in progress and prints the command to continue', needs('time'), async () => {
+    await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
     const ended = await signalled(['restore', dir, first, '--yes'], 'SIGINT', someThere);
     expect([ended.code, await keysThere()]).toEqual([130, expect.toSatisfy((count) => count < 150_000)]);
     const words = goOnWords(ended);
@@ -262,8 +262,8 @@ describeOnRedis7('trib restore', (redis7) => {
     expect(await keysThere()).toBe(150_000);
   });
 
-  it('trib resume continues after kill -9', async () => {
-    await makeDump(join(dir, 'dump.rdb'), 150_000, 50);
+  it('trib resume continues after kill -9', needs('time'), async () => {
+    await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
     await signalled(['restore', dir, first, '--yes'], 'SIGKILL', someThere);
     expect(await keysThere()).toBeLessThan(150_000);
     const resumed = await trib(['resume', first, '--yes', '--json']);
@@ -276,8 +276,8 @@ describeOnRedis7('trib restore', (redis7) => {
 });
 
 /** Creates an RDB file. */
-async function makeDump(file: string, keys: number, valueBytes: number): Promise<void> {
-  const node = await startStandalone('redis-server');
+async function makeDump(engine: TestEngine, file: string, keys: number, valueBytes: number): Promise<void> {
+  const node = await startStandalone(engine);
   try {
     await node.client.text('DEBUG', 'POPULATE', keys, 'key', valueBytes);
     await saveTo(node, file);

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { changePace, type PacedJob } from '../../src/execute/jobs/change-pace.ts';
 import type { PaceChange } from '../../src/execute/jobs/messages.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
-import { describeOn } from '../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../helpers/engines.ts';
 import { countOpenSlots, fillSlots } from '../helpers/filled-slots.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
@@ -16,7 +16,7 @@ const keysEach = 20;
 const jobsOf = (live: LiveCluster, change?: PaceChange): Promise<readonly PacedJob[]> =>
   changePace({ seeds: live.ports.slice(0, 1).map((port) => ({ host: '127.0.0.1', port })), change });
 
-describeOn(['redis-server', 'valkey-9'], (engine) => {
+describeOn(allEngines, (engine) => {
   let live: LiveCluster;
   let seed: string;
   let running: RunningProgram | undefined;
@@ -82,7 +82,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     expect([none.code, none.stderr]).toEqual([1, expect.stringContaining('No trib is changing')]);
   });
 
-  it('fix skips the slots of a running reshard and repairs others', async () => {
+  it('fix skips the slots of a running reshard and repairs others', needs('time'), async () => {
     const before = await slotCountsOf(live);
     const program = await startReshard('--rate', '100');
     const [source, target] = await Promise.all([2, 0].map((i) => RawConnection.open(live.ports[i] ?? 0)));
@@ -100,7 +100,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     await expectAllMoved([first + 1, second, third - 1], program);
   });
 
-  it('fix skips the open slots of a suspended trib', async () => {
+  it('fix skips the open slots of a suspended trib', needs('time'), async () => {
     const before = await slotCountsOf(live);
     const program = await startReshard('--rate', '400');
     program.signal('SIGSTOP');
@@ -113,7 +113,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     await expectAllMoved(before, program);
   });
 
-  it('fix repairs the open slots of a killed job', async () => {
+  it('fix repairs the open slots of a killed job', needs('time'), async () => {
     const program = await startReshard('--rate', '100');
     program.signal('SIGKILL');
     await program.ended;
@@ -123,7 +123,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
 
-  it('fix skips slots that redis-cli is moving', async () => {
+  it('fix skips slots that redis-cli is moving', needs('redis-cli'), async () => {
     const before = await slotCountsOf(live);
     await fillSlots(live, slots, 500);
     const ends = [

@@ -33,7 +33,7 @@ const windows: System = { ...thisSystem, platform: 'win32', ps: failing('ENOENT'
 
 /** A pid that no process has. */
 async function unusedPid(): Promise<number> {
-  const child = spawn('true');
+  const child = spawn(process.execPath, ['--version']);
   await once(child, 'exit');
   return child.pid ?? 0;
 }

@@ -3,7 +3,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
 import { loadDataset, makeDataset, ownerPorts } from '../helpers/dataset.ts';
-import { allEngines, describeOn, type TestEngine, withFieldExpiry } from '../helpers/engines.ts';
+import { allEngines, describeOn, needs, type TestEngine, withFieldExpiry } from '../helpers/engines.ts';
 import { expectNoErrors, expectUndisturbed } from '../helpers/intact.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { trib } from '../helpers/run.ts';
@@ -92,18 +92,17 @@ async function operate(
 const timeoutMs = 300_000;
 
 describeOn(allEngines, (engine: TestEngine) => {
-  it(
-    'A cluster is created, resharded, extended, balanced, drained, upgraded and failed over without losing a key',
-    async () => {
-      const servers = await startServers(Array(8).fill(engine));
-      try {
-        await operate(servers, [0], withFieldExpiry.includes(engine));
-      } finally {
-        await servers.stop();
-      }
-    },
-    timeoutMs,
-  );
+  it('A cluster is created, resharded, extended, balanced, drained, upgraded and failed over without losing a key', {
+    ...needs('time'),
+    timeout: timeoutMs,
+  }, async () => {
+    const servers = await startServers(Array(8).fill(engine));
+    try {
+      await operate(servers, [0], withFieldExpiry.includes(engine));
+    } finally {
+      await servers.stop();
+    }
+  });
 });
 
 describeOn(['valkey-9'], () => {

@@ -1,6 +1,7 @@
 import { Cluster as IoredisCluster, Redis } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { trib } from '../helpers/run.ts';
 import { type Servers, startServers, until } from '../helpers/servers.ts';
 
@@ -87,7 +88,7 @@ describe('ioredis', () => {
 });
 
 describe('node-redis', () => {
-  it.each([2, 3] as const)('works in cluster mode during a reshard, RESP%i', async (RESP) => {
+  it.each([2, 3] as const)('works in cluster mode during a reshard, RESP%i', needs('time'), async (RESP) => {
     const client = createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${port}` }], RESP });
     client.on('error', () => {});
     await client.connect();

@@ -80,6 +80,7 @@ async function expectReplicasInSync(all: Servers, dataset: readonly DatasetKey[]
         .filter(({ slot }) => owners[slot] === masterPort)
         .flatMap(({ key }) => [
           ['GET', key],
+          // Redis 6 refuses this on both, so only the values are compared there.
           ['PEXPIRETIME', key],
         ]);
       expect(commands.length).toBeGreaterThan(0);

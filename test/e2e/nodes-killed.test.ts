@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
 import { lostOf, startWriters } from '../helpers/confirmed-writes.ts';
+import { needs } from '../helpers/engines.ts';
 import { type ClusterMember, MixedCluster } from '../helpers/mixed-cluster.ts';
 import { trib } from '../helpers/run.ts';
 import { until } from '../helpers/servers.ts';
@@ -43,7 +44,7 @@ const portsOf = ({ members }: MixedCluster): number[] => members.map(({ port }) 
 /** Hash tags that cover the slot range. */
 const someTags = slotTags().filter((_, slot) => slot % 100 === 0);
 
-describe('Killed bundled nodes', () => {
+describe('Killed bundled nodes', needs('time'), () => {
   it('lose no write that a replica confirmed, with each master killed twice', async () => {
     const { mixed, seat } = await startSix();
     const writers = startWriters(portsOf(mixed), someTags, 4);

@@ -72,7 +72,8 @@ describeOnRedis7('Keys on both ends of a move', (redis7) => {
     await copyToTarget(names);
     // This is why values are compared: the bytes of DUMP differ for the same set.
     const [, payload] = await target.pipeline([['ASKING'], ['DUMP', keyOf('set')]]);
-    expect((payload as Buffer).equals((await source.call('DUMP', keyOf('set'))) as Buffer)).toBe(false);
+    if (redis7.engine === 'redis-server')
+      expect((payload as Buffer).equals((await source.call('DUMP', keyOf('set'))) as Buffer)).toBe(false);
 
     const events = await move(0, 1);
     expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true, slots: 1, keys: 8 });

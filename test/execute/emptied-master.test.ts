@@ -4,7 +4,7 @@ import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { startCluster, textsOf } from '../helpers/clusters.ts';
 import { loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { describeOn } from '../helpers/engines.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
 import { type ClusterMember, MixedCluster } from '../helpers/mixed-cluster.ts';
 import { until } from '../helpers/servers.ts';
 
@@ -77,7 +77,7 @@ async function settingOf(member: ClusterMember): Promise<string> {
 }
 
 describeOn(['redis-server', 'redis-8', 'bundled'], (engine) => {
-  it('A master without slots cannot be elected before it has the data', async () => {
+  it('A master without slots cannot be elected before it has the data', needs('time'), async () => {
     const scene = await prepare(engine === 'bundled' ? 'bundled-process' : engine);
     const { cluster, taker, giver, replicas } = scene;
     try {

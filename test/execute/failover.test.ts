@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
-import { allEngines, describeOn } from '../helpers/engines.ts';
+import { allEngines, describeOn, needs } from '../helpers/engines.ts';
 import { moveThroughFailover } from '../helpers/failover-scene.ts';
 
 // `npm run test:failovers` runs many more.
 describeOn(allEngines, (engine) => {
   it.each(['source', 'target'] as const)(
     'A master killed during a move loses no write that was acknowledged and replicated (%s)',
+    needs('time'),
     async (victim) => {
       const found = await moveThroughFailover(victim, 20_251_120, engine);
       expect(found).toMatchObject({ outcome: 'done', lost: [], errors: [] });

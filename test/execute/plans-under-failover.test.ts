@@ -7,7 +7,7 @@ import { replaceNode } from '../../src/operations/replace-node/run.ts';
 import { applyLayout } from '../../src/operations/topology/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import type { NodeLine } from '../../src/protocol/text/nodes.ts';
-import { describeOn } from '../helpers/engines.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
 import { anyPort, during, linesAt, type Scene, startScene } from '../helpers/plans-under-failover.ts';
 
 // Each operation has several steps. The master that gives slots is killed during the first one, and a master that
@@ -47,7 +47,7 @@ async function holdersIn({ live }: Scene): Promise<Map<number, number>> {
 }
 
 describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
-  it('A drain continues with the replicas of its source and of a target', async () => {
+  it('A drain continues with the replicas of its source and of a target', needs('time'), async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const request = (): Parameters<typeof drain>[0]['request'] => () => ({
       nodeId: giver.id,
@@ -64,7 +64,7 @@ describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
     expect(holders.has(takers[0].port)).toBe(true);
   });
 
-  it('A rebalance continues with the replicas of its source and of a target', async () => {
+  it('A rebalance continues with the replicas of its source and of a target', needs('time'), async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const request = {
       by: 'slots' as const,
@@ -82,7 +82,7 @@ describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
     expect([...(await holdersIn(scene)).values()].sort()).toEqual([3277, 6553, 6554]);
   });
 
-  it('A node is replaced although it dies before the new one has its data', async () => {
+  it('A node is replaced although it dies before the new one has its data', needs('time'), async () => {
     const { scene, giver, seeds } = await prepare(engine, 1);
     const spare = scene.live.ports.find((port) => !seeds.seeds.some((seed) => seed.port === port)) ?? 0;
     const events = await during(
@@ -95,7 +95,7 @@ describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
     expect((await linesAt(spare)).some(({ id }) => id === giver.id)).toBe(false);
   });
 
-  it('A topology file is applied with the replicas of a source and of a target', async () => {
+  it('A topology file is applied with the replicas of a source and of a target', needs('time'), async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const layout: Layout = {
       masters: 3,

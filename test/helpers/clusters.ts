@@ -47,11 +47,13 @@ export interface LiveClusterOptions
 
 /** Starts a cluster of `count` nodes, replicas included, and waits until it serves clients. */
 export async function startCluster(count: number, options: LiveClusterOptions): Promise<LiveCluster> {
-  const { engine, password, nodeTimeoutMs = 1000, directives = [], ...rest } = options;
+  const { engine, version, password, nodeTimeoutMs = 1000, directives = [], ...rest } = options;
   const config = {
     appendonly: 'no',
     'cluster-node-timeout': String(nodeTimeoutMs),
     ...(password !== undefined && { requirepass: password }),
+    // As a directive, it also works for processes.
+    ...(version !== undefined && { compatibility: version }),
     ...Object.fromEntries(directives),
   };
   const masters = count / (1 + (rest.replicas ?? 0));

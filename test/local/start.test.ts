@@ -1,5 +1,4 @@
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -130,7 +129,7 @@ describe('the state of a local cluster', () => {
     '{"version":1,"engine":"bundled","ownsDir":true,"nodes":[{"pid":1,"startId":"","port":1,"dir":"1"}]}',
     '{"version":1,"engine":"bundled","ownsDir":true,"nodes":[{"pid":5,"startId":"","port":1,"dir":"../x"}]}',
   ])('is rejected if damaged: %s', (text) => {
-    spawnSync('tee', [join(dir, 'cluster.json')], { input: text });
+    writeFileSync(join(dir, 'cluster.json'), text);
     expect(() => readState(dir)).toThrow('was not written by trib up');
   });
 

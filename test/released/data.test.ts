@@ -111,7 +111,7 @@ describe('files from version 0.1.0', () => {
     }
   });
 
-  it('resume finishes a reshard that was killed', async () => {
+  it('resume finishes a reshard that was killed', needs('time'), async () => {
     const copy = copyOf('interrupted');
     const cluster = clusterIn(join(copy, 'cluster'));
     const state = { XDG_STATE_HOME: join(dir, 'state') };

@@ -1,8 +1,10 @@
 /** Installs trib in a new project and uses it there with each test runner. */
+
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { outputOf, type RunOptions } from '../helpers/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -64,7 +66,7 @@ const sources = [
 ];
 
 for (const { title, create, skips } of sources)
-  describe.skipIf(skips)(`a project that installed trib ${title}`, () => {
+  describe.skipIf(skips)(`a project that installed trib ${title}`, needs('time'), () => {
     const dir = mkdtempSync(join(tmpdir(), 'trib-project-'));
     const project = join(dir, 'project');
 

@@ -36,6 +36,24 @@ async function problems(): Promise<string[]> {
 }
 
 describe('startCluster', () => {
+  it.each([false, true])(
+    'starts empty spares beside the cluster and stops them (processes: %s)',
+    async (processes) => {
+      cluster = await startCluster({ masters: 1, spares: 2, processes });
+      expect([cluster.nodes.length, cluster.spares.length]).toEqual([1, 2]);
+      for (const spare of cluster.spares) {
+        expect(await spare.call('CLUSTER', 'INFO')).toMatch(/slots_assigned:0\r.*known_nodes:1\r/s);
+        expect(await spare.call('CLUSTER', 'MYID')).toBe(spare.id);
+      }
+      await cluster.stop();
+      await until(() => cluster.spares.every(({ isRunning }) => !isRunning), 'the end of the spares');
+    },
+  );
+
+  it.each([{ masters: 0 }, { spares: -1 }, { spares: 1.5 }])('refuses %j', async (options) => {
+    await expect(startCluster(options)).rejects.toMatchObject({ code: 'usage' });
+  });
+
   it('returns a cluster without problems, with all replicas in sync', async () => {
     await start({ masters: 3, replicas: 1 });
     expect([cluster.masters.length, cluster.replicas.length]).toEqual([3, 3]);

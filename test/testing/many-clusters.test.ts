@@ -1,10 +1,12 @@
 /** Starts and stops 50 clusters in one process; TRIB_CLUSTERS=1000 sets another number. */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 
 const rounds = Number(process.env['TRIB_CLUSTERS'] ?? 50);
 /** Rounds until caches are filled. */
@@ -19,7 +21,10 @@ interface Remains {
   readonly files: readonly string[];
 }
 
-it(`${rounds} clusters leave no timer, socket, file or memory behind`, { timeout: 3_600_000 }, async () => {
+it(`${rounds} clusters leave no timer, socket, file or memory behind`, {
+  ...needs('time'),
+  timeout: 3_600_000,
+}, async () => {
   const dir = mkdtempSync(join(tmpdir(), 'trib-many-'));
   try {
     const program = join(import.meta.dirname, 'start-and-stop.mjs');

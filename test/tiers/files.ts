@@ -4,8 +4,23 @@ import { join, sep } from 'node:path';
 
 const root = join(import.meta.dirname, '../..');
 
-/** Tests of pure code. */
-export const unitFiles = ['test/{cluster,core,house,plan,sentinel,sim}/**/*.test.ts'];
+/** Tests of pure code, which start no process. */
+export const unitFiles = [
+  '{cluster,house,plan,sentinel,sim}/**/*',
+  'cli/{go-on,run-record,seeds,topology-file,dialects/redis-trib,terminal/lines,terminal/problems,watch/draw}',
+  'client/command',
+  'core/!(platform)',
+  'execute/{batch-size,channel,key-queue,promotion,side-by-side,jobs/pace,watch/state}',
+  'node/clients/{acl/rules,pubsub/model}',
+  'node/cluster/{atomic/slot-sender,bus/election}',
+  'node/commands/*/{arguments,call-timer,histogram,keys,long-double,model,write-stream}',
+  'node/config/{glob,load,log,value}',
+  'node/keyspace/**/!(memory)',
+  'node/persistence/{background-work,snapshot,aof/manifest,aof/writer}',
+  'node/replication/{backlog,master-link,master-side}',
+  'node/sentinel/machine/*',
+  'protocol/**/!(scanner|server-replies)',
+].map((pattern) => `test/${pattern}.test.ts`);
 
 /** True if the file calls `needs`, or a helper that does. The runner fails a file with tags that this misses. */
 export function hasNeeds(path: string): boolean {

@@ -12,6 +12,8 @@ const otherNeeds = [
   'bash',
   'zsh',
   'fish',
+  'awk',
+  'ps',
   'mount',
   'time',
 ] as const;

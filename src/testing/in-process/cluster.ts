@@ -1,7 +1,9 @@
 /** Runs a Redis Cluster inside a test process, with simulated faults. */
+
 import { divideSlots } from '../../cluster/placement.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { VirtualClock } from '../../core/virtual-clock.ts';
 import { formCluster, type Member } from '../../node/cluster/bus/form.ts';
 import { TestCluster } from '../cluster.ts';
@@ -45,12 +47,11 @@ export class InProcessCluster extends TestCluster {
     super();
     this.#masters = masters;
     this.#clock = clock === 'manual' ? new VirtualClock(systemClock.nowMs()) : undefined;
-    const half = ports.length / 2;
-    const all = ports.slice(0, half).map(
-      (port, index): InProcessNode =>
+    const all = ports.map(
+      (port): InProcessNode =>
         new InProcessNode({
           port,
-          clusterPort: ports[half + index] as number,
+          clusterPort: port + BUS_PORT_OFFSET,
           config,
           version,
           clock: this.#clock ?? systemClock,
@@ -59,13 +60,13 @@ export class InProcessCluster extends TestCluster {
           report: (event) => this.events.push(event),
         }),
     );
-    this.nodes = all.slice(0, half - spares);
-    this.spares = all.slice(half - spares);
+    this.nodes = all.slice(0, all.length - spares);
+    this.spares = all.slice(all.length - spares);
   }
 
   static start(options: InProcessOptions): Promise<InProcessCluster> {
     const { masters, replicas, spares } = options;
-    const count = (masters * (1 + replicas) + spares) * 2;
+    const count = masters * (1 + replicas) + spares;
     return startOnFreePorts(count, (ports) => new InProcessCluster(options, ports));
   }
 

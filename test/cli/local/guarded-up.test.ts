@@ -155,7 +155,7 @@ describeOn(engines, (engine) => {
     },
   );
 
-  it('--cert, --key and --cacert use existing certificates and keep them', async () => {
+  it('--cert, --key and --cacert use existing certificates and keep them', needs('time'), async () => {
     await makeTlsFiles(parent, systemClock, systemRandom);
     const { cacert, cert, key } = tlsFilesOf(parent, 'made');
     const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];

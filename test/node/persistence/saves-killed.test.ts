@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { seededRandom, systemRandom } from '../../../src/core/random.ts';
+import { needs } from '../../helpers/engines.ts';
 import { nodeReady, runNode } from '../../helpers/node-process.ts';
 import { RawConnection } from '../../helpers/raw-connection.ts';
 import { keysOfRdb } from '../../helpers/rdb-file.ts';
@@ -21,7 +22,7 @@ const writeAll = (generation: number): string[] => [
   ...Array.from({ length: KEYS }, (_, n) => [`key${n}`, `${generation} ${filler}`]).flat(),
 ];
 
-describe(`a node killed during a save (seed ${seed})`, () => {
+describe(`a node killed during a save (seed ${seed})`, needs('time'), () => {
   let dir = '';
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'trib-killed-'));

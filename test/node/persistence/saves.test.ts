@@ -58,32 +58,36 @@ describe('saves', () => {
     expect(await node.info('rdb_saves')).toBe('2');
   });
 
-  it('fail if the writer process dies, and writes are refused until a save succeeds', async () => {
-    const { client } = node;
-    await client.text('CONFIG', 'SET', 'save', '3600 1', 'rdb-key-save-delay', 1_000_000);
-    await client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
-    await client.text('BGSAVE');
-    let found: string[] = [];
-    await until(() => {
-      found = writers();
-      return found.length > 0 && existsSync(join(dir, `temp-${found[0]}.rdb`));
-    }, 'the process that writes');
-    process.kill(Number(found[0]), 'SIGKILL');
-    await saved();
-    expect(readdirSync(dir)).toEqual([]);
-    expect(await node.info('rdb_last_bgsave_status')).toBe('err');
-    expect(node.log.join('\n')).toContain('Background saving terminated by signal 9');
-    await expect(client.text('SET', 'a', '2')).rejects.toThrow(MISCONF);
-    await expect(client.text('PING')).rejects.toThrow(MISCONF);
-    expect(await client.text('GET', 'a')).toBe('1');
-    await client.text('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'no');
-    expect(await client.text('SET', 'a', '2')).toBe('OK');
-    await client.text('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'yes', 'rdb-key-save-delay', 0);
-    await expect(client.text('SET', 'a', '3')).rejects.toThrow(MISCONF);
-    await client.text('BGSAVE');
-    await saved();
-    expect(await client.text('SET', 'a', '4')).toBe('OK');
-  });
+  it(
+    'fail if the writer process dies, and writes are refused until a save succeeds',
+    needs('ps'),
+    async () => {
+      const { client } = node;
+      await client.text('CONFIG', 'SET', 'save', '3600 1', 'rdb-key-save-delay', 1_000_000);
+      await client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
+      await client.text('BGSAVE');
+      let found: string[] = [];
+      await until(() => {
+        found = writers();
+        return found.length > 0 && existsSync(join(dir, `temp-${found[0]}.rdb`));
+      }, 'the process that writes');
+      process.kill(Number(found[0]), 'SIGKILL');
+      await saved();
+      expect(readdirSync(dir)).toEqual([]);
+      expect(await node.info('rdb_last_bgsave_status')).toBe('err');
+      expect(node.log.join('\n')).toContain('Background saving terminated by signal 9');
+      await expect(client.text('SET', 'a', '2')).rejects.toThrow(MISCONF);
+      await expect(client.text('PING')).rejects.toThrow(MISCONF);
+      expect(await client.text('GET', 'a')).toBe('1');
+      await client.text('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'no');
+      expect(await client.text('SET', 'a', '2')).toBe('OK');
+      await client.text('CONFIG', 'SET', 'stop-writes-on-bgsave-error', 'yes', 'rdb-key-save-delay', 0);
+      await expect(client.text('SET', 'a', '3')).rejects.toThrow(MISCONF);
+      await client.text('BGSAVE');
+      await saved();
+      expect(await client.text('SET', 'a', '4')).toBe('OK');
+    },
+  );
 
   it('keep the old file on failure', async () => {
     const { client } = node;
@@ -120,7 +124,7 @@ describe('saves', () => {
     await until(async () => (await node.info('rdb_changes_since_last_save')) === '0', 'the end of the save');
   });
 
-  it('are aborted by FLUSHALL, which saves an empty file if there are save points', async () => {
+  it('are aborted by FLUSHALL, which saves an empty file if there are save points', needs('ps'), async () => {
     const { client } = node;
     await client.text('CONFIG', 'SET', 'rdb-key-save-delay', 1_000_000);
     await client.text('MSET', 'a', '1', 'b', '2');

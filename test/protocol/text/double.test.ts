@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatDouble, formatScore, parseDouble } from '../../../src/protocol/text/double.ts';
+import { needs } from '../../helpers/engines.ts';
 
 describe('floating-point numbers', () => {
   it.each([
@@ -28,7 +29,7 @@ describe('floating-point numbers', () => {
     expect(formatDouble(value)).toBe(text);
   });
 
-  it('are formatted like printf("%.17g")', () => {
+  it('are formatted like printf("%.17g")', needs('awk'), () => {
     const halves = fc.bigInt({ min: 2n ** 49n, max: 2n ** 53n }).map((n) => Number(n) / 8);
     const short = fc.tuple(fc.integer(), fc.integer({ min: 0, max: 63 })).map(([n, part]) => n + part / 64);
     const values = fc.sample(fc.oneof(fc.double({ noNaN: true }), fc.float({ noNaN: true }), halves, short), {

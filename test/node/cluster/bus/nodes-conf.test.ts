@@ -164,7 +164,7 @@ describe('the file nodes.conf', () => {
     file.release();
     new ConfFile(path, 'three').release();
 
-    const other = spawn('sleep', ['60'], { stdio: 'ignore' });
+    const other = spawn(process.execPath, ['-e', 'setTimeout(() => {}, 60_000)'], { stdio: 'ignore' });
     await once(other, 'spawn');
     writeFileSync(`${path}.lock`, `${other.pid} ${startIdOf(other.pid ?? 0)} token\n`);
     expect(() => new ConfFile(path, 'four')).toThrow(ConfFileError);

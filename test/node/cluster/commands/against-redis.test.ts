@@ -1,4 +1,3 @@
-import { on } from '../../../helpers/engines.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { RawReplies } from '../../../helpers/compat.ts';
 import { describeOn } from '../../../helpers/engines.ts';

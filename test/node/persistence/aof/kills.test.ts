@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { type Random, seededRandom, systemRandom } from '../../../../src/core/random.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { type NodeProcess, nodeReady, runNode } from '../../../helpers/node-process.ts';
 import { RawConnection, type RawReply } from '../../../helpers/raw-connection.ts';
 import { until } from '../../../helpers/servers.ts';
@@ -103,7 +104,7 @@ async function countOf(client: RawConnection, { name }: Writer): Promise<number>
   return count;
 }
 
-describe(`an append only file after kills under load (seed ${seed})`, () => {
+describe(`an append only file after kills under load (seed ${seed})`, needs('time'), () => {
   let dir: string;
   let node: NodeProcess | undefined;
   beforeEach(() => {
