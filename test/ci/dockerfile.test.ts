@@ -23,10 +23,7 @@ async function firstOfFreePorts(): Promise<number> {
   }
 }
 
-it('the Dockerfile installs trib and starts a healthy cluster', {
-  ...needs('time'),
-  timeout: 900_000,
-}, async () => {
+it('the Dockerfile installs trib and starts a healthy cluster', needs('time'), async () => {
   const context = mkdtempSync(join(tmpdir(), 'trib-docker-'));
   const image = join(context, 'image');
   mkdirSync(image);

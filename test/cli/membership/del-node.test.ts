@@ -43,7 +43,11 @@ describeOnRedis7('trib del-node', (redis7) => {
       ...redis7,
       spares: 2,
       replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
+      // A ping would give node 7 a replication offset, and the plan two more steps.
+      directives: [
+        ['cluster-migration-barrier', '100'],
+        ['repl-ping-replica-period', '3600'],
+      ],
     });
     const seed = live.addresses[0] ?? '';
     expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
