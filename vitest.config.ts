@@ -14,6 +14,7 @@ export default defineConfig({
       { extends: true, test: { name: 'servers', include: filesWithNeeds() } },
     ],
     tags: allNeeds.map((name) => ({ name })),
+    reporters: ['./test/tiers/reporter.ts'],
     runner: 'test/tiers/runner.ts',
     setupFiles: ['test/helpers/private-state.ts', 'test/helpers/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.

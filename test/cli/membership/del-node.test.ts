@@ -43,17 +43,16 @@ describeOnRedis7('trib del-node', (redis7) => {
       ...redis7,
       spares: 2,
       replicas: 1,
-      // A ping would give node 7 a replication offset, and the plan two more steps.
-      directives: [
-        ['cluster-migration-barrier', '100'],
-        ['repl-ping-replica-period', '3600'],
-      ],
+      directives: [['cluster-migration-barrier', '100']],
     });
     const seed = live.addresses[0] ?? '';
     expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
     const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
     expect((await trib(follow)).code).toBe(0);
     const client = await RawConnection.open(live.ports[6] ?? 0);
+    // The plan depends on whether node 7 has a replication offset, which a ping would give it at any time.
+    await client.text('FLUSHALL');
+    expect(await client.call('WAIT', 1, 30_000)).toBe(1);
     // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
     const removed = await trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' });
     expect([removed.code, removed.stderr]).toEqual([0, '']);
