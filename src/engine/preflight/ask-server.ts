@@ -5,7 +5,7 @@ import { parseUsers } from '../../cluster/acl-users.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
 import { askSettings } from '../../execute/ask-settings.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
+import { infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { librariesIn } from '../../steps/copy-functions/run.ts';
@@ -26,6 +26,7 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
     address: { host, port },
     name: formatAddress(client.address),
     info,
+    modules: infoModules(String(text)),
     settings,
     users: Array.isArray(users) ? parseUsers(users.map(String)) : major < 6 ? new Map() : undefined,
     libraries: librariesOf(functions, major),

@@ -24,6 +24,7 @@ export interface Server {
   readonly name: string;
   /** Includes the statistics of commands. */
   readonly info: InfoFields;
+  readonly modules: readonly string[];
   /** Undefined if CONFIG is denied. */
   readonly settings: ReadonlyMap<string, string> | undefined;
   /** Undefined if ACL LIST is denied. */
@@ -66,7 +67,22 @@ export interface LargeKey {
   readonly isPayload: boolean;
 }
 
-export type Flow = Route & Load;
+/** Something that the source has or may have, and the target cannot read. */
+export type Mismatch =
+  /** "older snapshot": the master writes an older format for this replica, as long as its data allows that. */
+  | { readonly kind: 'format' | 'unknown format' | 'older snapshot' }
+  | { readonly kind: 'databases'; readonly databases: readonly number[] }
+  | { readonly kind: 'modules'; readonly modules: readonly string[] }
+  | { readonly kind: 'unknown types' }
+  /** `type`: "hash" for one whose fields expire, otherwise a type of one of the modules. */
+  | {
+      readonly kind: 'key';
+      readonly key: Buffer;
+      readonly type: string;
+      readonly modules: readonly string[];
+    };
+
+export type Flow = Route & Load & { readonly mismatches?: readonly Mismatch[] };
 
 /** A command that the plan needs and a server refuses. */
 export interface Denial {

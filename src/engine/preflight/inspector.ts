@@ -9,6 +9,7 @@ import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { askServer } from './ask-server.ts';
 import type { Denial, Facts, Flow, Load, Route, Server } from './facts.ts';
 import { effortFor, measure } from './measure.ts';
+import { findMismatches } from './mismatches.ts';
 import { probeRights } from './probe-rights.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type End, routesOf } from './routes.ts';
@@ -71,7 +72,12 @@ export class Inspector {
         this.#measured.set(name, known);
       }
       const { loads } = known;
-      return own.map((route, index) => ({ ...route, ...(loads[index] as Load) }));
+      const mismatches = await Promise.all(own.map((route) => findMismatches(route, topology, connect)));
+      return own.map((route, index) => ({
+        ...route,
+        ...(loads[index] as Load),
+        mismatches: mismatches[index] ?? [],
+      }));
     };
     return (await Promise.all([...steps].map(measureStep))).flat();
   }

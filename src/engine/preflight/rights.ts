@@ -52,6 +52,8 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
     case 'replica-migration':
     case 'set-node-timeout':
       return on([step.node], 'config|set');
+    case 'cancel-migration':
+      return on(nodes, 'cluster|migration');
     case 'copy-libraries':
     case 'load-functions':
       return on(nodes, 'function|load');
@@ -85,7 +87,7 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
       ];
     case 'atomic':
       return versionOf(target.info).brand === 'redis' && !replicatesSetSlot(target.info)
-        ? [...on(source, countKeys), ...on(target, 'cluster|migration')]
+        ? [...on(source, countKeys, 'cluster|migration'), ...on(target, 'cluster|migration')]
         : on(source, countKeys, 'cluster|migrateslots', 'cluster|getslotmigrations');
     case 'import':
       return [...on(source, 'scan', 'migrate'), ...on(target, 'select', 'restore')];

@@ -1,8 +1,8 @@
 /** Lists the nodes to which the steps of a plan give keys, and where these come from. Pure. */
-import { mastersOf, nodeById, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { mastersOf, nodeById, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { needsMigrate, type Plan, type Step } from '../../plan/plan.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { versionFrom } from '../../protocol/text/server-replies.ts';
+import { nameOfServer, versionFrom } from '../../protocol/text/server-replies.ts';
 import { migrationList } from '../../protocol/text/slot-migrations.ts';
 import { kindOf } from '../../steps/kinds.ts';
 import type { Way } from './facts.ts';
@@ -22,8 +22,8 @@ export interface PlannedRoute {
 
 /** Leaves out the steps that are done. */
 export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
-  // The nodes of a new cluster are empty.
-  if (plan.operation === 'create') return [];
+  // The nodes of a new cluster are empty: only their formats can differ.
+  if (plan.operation === 'create' && new Set(viewsOf(topology).map(nameOfServer)).size < 2) return [];
   const moving = expectsAtomic(plan, topology) ? 'atomic' : 'migrate';
   const masterOf = ({ id }: End): string | undefined => nodeById(topology, id)?.masterId;
   return plan.steps.flatMap((step): PlannedRoute[] => {

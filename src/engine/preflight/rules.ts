@@ -5,12 +5,14 @@ import type { RuleResult } from '../../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import type { Facts, Rule } from './facts.ts';
 import { largeKeysRule } from './large-keys.ts';
+import { readableRule } from './readable.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
 import { replicasRule, writesRule } from './serving.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
+  readableRule,
   roomRule,
   writesRule,
   largeKeysRule,

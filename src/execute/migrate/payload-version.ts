@@ -8,19 +8,65 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { Crc64 } from '../../protocol/rdb/crc64.ts';
 import { DUMP_FOOTER_BYTES } from '../../protocol/rdb/dump.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
-import { versionOfFormat } from '../../protocol/rdb/version.ts';
-import { isUnreadablePayload, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import {
+  isVersionOfBundledNode,
+  RDB_VERSION_WRITTEN,
+  readsRdbVersion,
+  versionOfFormat,
+} from '../../protocol/rdb/version.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
+import {
+  isBundledNode,
+  isNoFunction,
+  isUnreadablePayload,
+  isUnreadableVersion,
+  versionOf,
+} from '../../protocol/text/server-replies.ts';
 
 const noType = 0xff;
 
 /** A command whose error shows whether the server reads the version of `payload`. `key` must not exist there. */
 export function versionQuestion(key: Buffer, payload: Buffer): Command {
+  return ['RESTORE', key, 0, probeOf(versionIn(payload))];
+}
+
+export function versionIn(payload: Buffer): number {
+  return payload.readUInt16LE(payload.length - DUMP_FOOTER_BYTES);
+}
+
+function probeOf(version: number): Buffer {
   const probe = Buffer.alloc(1 + DUMP_FOOTER_BYTES, noType);
-  payload.copy(probe, 1, payload.length - DUMP_FOOTER_BYTES, payload.length - 8);
+  probe.writeUInt16LE(version, 1);
   const crc = new Crc64().update(probe, 0, 3);
   probe.writeInt32LE(crc.low | 0, 3);
   probe.writeInt32LE(crc.high | 0, 7);
-  return ['RESTORE', key, 0, probe];
+  return probe;
+}
+
+/**
+ * The version of a server's payloads. FUNCTION DUMP shows it without a key; the table of releases stands in if that
+ * is denied or missing. Undefined if the server is also newer than the table.
+ */
+export async function askWrittenVersion(client: NodeClient, info: InfoFields): Promise<number | undefined> {
+  if (isBundledNode(info)) return RDB_VERSION_WRITTEN;
+  const [payload] = await client.pipeline([['FUNCTION', 'DUMP']], { repeatable: true });
+  if (Buffer.isBuffer(payload) && payload.length >= DUMP_FOOTER_BYTES) return versionIn(payload);
+  return isNewerThanKnown(versionOf(info)) ? undefined : rdbVersionOf(versionOf(info));
+}
+
+/** Like `versionQuestion`, but needs no slot: also for a replica and a node that has not joined yet. */
+export async function askReadsVersion(
+  client: NodeClient,
+  info: InfoFields,
+  version: number,
+): Promise<boolean> {
+  if (isBundledNode(info)) return isVersionOfBundledNode(version);
+  const own = (await askWrittenVersion(client, info)) ?? rdbVersionOf(versionOf(info));
+  if (readsRdbVersion(own, version)) return true;
+  // Valkey accepts other versions with "rdb-version-check relaxed".
+  const [reply] = await client.pipeline([['FUNCTION', 'RESTORE', probeOf(version)]], { repeatable: true });
+  return reply instanceof ReplyError && isNoFunction(reply.message);
 }
 
 /**

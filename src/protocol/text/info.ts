@@ -48,3 +48,8 @@ export function infoVolatileKeys(fields: InfoFields): number {
   const counts = lines.join().matchAll(/\b(?:expires|subexpiry|keys_with_volatile_items)=(\d+)/g);
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
+
+/** Names of the loaded modules, from the text of INFO: the field "module" is repeated for each. */
+export function infoModules(text: string): string[] {
+  return Array.from(text.matchAll(/^module:name=([^,\s]+)/gm), ([, name = '']) => name);
+}

@@ -131,7 +131,12 @@ export function isUnreadablePayload(text: string): boolean {
 
 /** RESTORE: the format of the payload is newer than the server, or its checksum is wrong. */
 export function isUnreadableVersion(text: string): boolean {
-  return /DUMP payload version or checksum are wrong/.test(text);
+  return /payload version or checksum are wrong/.test(text);
+}
+
+/** FUNCTION RESTORE has accepted the version of the payload, but not its content. */
+export function isNoFunction(text: string): boolean {
+  return /given type is not a function/.test(text);
 }
 
 /** SELECT (db.c selectCommand): the database does not exist on the node. */

@@ -5,10 +5,12 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import { databasesOf } from '../../execute/databases.ts';
+import { askReadsVersion, askWrittenVersion } from '../../execute/migrate/payload-version.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import {
+  brandedVersion,
   cannotReachSource,
   hidesCause,
   isAccessDenied,
@@ -102,6 +104,22 @@ export async function refuseOtherDatabases(ends: Ends, slots: readonly SlotRange
     `it has keys in ${names}, so writes to database 0 during the migration would be lost`,
     { code: 'unsafe', advice: 'Use --engine migrate.' },
   );
+}
+
+/**
+ * Throws an AtomicMigrationFailed unless the target is known to read the payloads of the source: Redis drops the keys
+ * that it cannot read and takes their slots anyway. The preflight lets empty slots pass, but clients may write to
+ * them, and a failover may have replaced an end since.
+ */
+export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
+  const [from, to] = [ends.sourceInfo, ends.targetInfo].map(brandedVersion);
+  if (from === to) return;
+  const version = await askWrittenVersion(ends.source, ends.sourceInfo);
+  if (version !== undefined && (await askReadsVersion(ends.target, ends.targetInfo, version))) return;
+  throw migrationFailure(ends, slots, `${to} would drop keys of ${from} that it cannot read`, {
+    code: 'unsafe',
+    advice: `Upgrade ${formatAddress(ends.target.address)} first.`,
+  });
 }
 
 /** How often the node closed a connection because its output buffer exceeded the limit. */

@@ -27,6 +27,7 @@ import {
   migrationDenied,
   migrationFailure,
   refuseOtherDatabases,
+  refuseOtherFormat,
 } from './atomic-failure.ts';
 import { cancelTask, overlaps, untilIdle } from './atomic-tasks.ts';
 import type { Ends } from './ends.ts';
@@ -69,6 +70,7 @@ export class AtomicMover {
       await refuseOtherDatabases(this.#ends, slots);
       this.#overruns = await bufferOverruns(this.#ends.source);
     }
+    await refuseOtherFormat(this.#ends, slots);
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);

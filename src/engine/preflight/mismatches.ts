@@ -1,0 +1,155 @@
+/**
+ * Finds what the target of a route cannot read: the format of the source, its databases, or some of its types.
+ * Changes nothing, and sends nothing to servers that are alike and use only database 0.
+ */
+import { ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { lackingDatabases } from '../../execute/databases.ts';
+import { askReadsVersion, askWrittenVersion, versionIn } from '../../execute/migrate/payload-version.ts';
+import { keysIn } from '../../execute/slot-keys.ts';
+import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
+import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { infoDatabases } from '../../protocol/text/info.ts';
+import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import {
+  brandedVersion,
+  isAccessDenied,
+  isBundledNode,
+  versionOf,
+} from '../../protocol/text/server-replies.ts';
+import { databasesOfStep } from '../../steps/import-keys/plan.ts';
+import { isWritten, type Mismatch, type Route, type Server } from './facts.ts';
+
+type Connect = (server: Server) => NodeClient;
+type Pair = Route & { readonly source: Server };
+
+/** Replies of TYPE that need no module. */
+const coreTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'stream', 'array']);
+const scanCount = 1000;
+
+/** Files are checked key by key when a restore is planned (execute/backup/holdable.ts). Throws a TribError. */
+export async function findMismatches(
+  route: Route,
+  topology: Topology,
+  connect: Connect,
+): Promise<Mismatch[]> {
+  const { source, target, step, way } = route;
+  if (source === undefined || way === 'promote') return [];
+  const pair = { ...route, source };
+  const ofFormat = await compareFormats(pair, connect);
+  if (ofFormat.some(({ kind }) => kind === 'format')) return ofFormat;
+  const used =
+    step.kind === 'import-keys'
+      ? databasesOfStep(step)
+      : infoDatabases(source.info).map(({ database }) => database);
+  const databases = await lackingDatabases(
+    connect(target),
+    used.filter((database) => database !== 0),
+  );
+  if (databases.length > 0) return [{ kind: 'databases', databases }];
+  return [...ofFormat, ...(await compareTypes(pair, used, topology, connect))];
+}
+
+async function compareFormats(pair: Pair, connect: Connect): Promise<Mismatch[]> {
+  const { source, target } = pair;
+  if (brandedVersion(source.info) === brandedVersion(target.info)) return [];
+  const version = await askWrittenVersion(connect(source), source.info);
+  if (version === undefined) return [{ kind: 'unknown format' }];
+  const reads = (each: number): Promise<boolean> => askReadsVersion(connect(target), target.info, each);
+  if (await reads(version)) return [];
+  const hasExpiringFields = [...source.info.values()].some((value) =>
+    /keys_with_volatile_items=[1-9]/.test(value),
+  );
+  const writesOlder = !isWritten(pair) && familyOfVersion(version) === 'valkey' && !hasExpiringFields;
+  return [{ kind: writesOlder && (await reads(LAST_SHARED_VERSION)) ? 'older snapshot' : 'format' }];
+}
+
+/** Scans the keys of the source, but only if the target lacks a type that they may have. */
+async function compareTypes(
+  pair: Pair,
+  databases: readonly number[],
+  topology: Topology,
+  connect: Connect,
+): Promise<Mismatch[]> {
+  const { source, target } = pair;
+  const modules = modulesOf(source).filter((name) => !modulesOf(target).includes(name));
+  const loaded = modules.filter((name) => name !== VECTOR_SET);
+  // A bundled node writes an old format, except for these hashes.
+  const lacksFieldExpiry =
+    isBundledNode(source.info) &&
+    !isBundledNode(target.info) &&
+    rdbVersionOf(versionOf(target.info)) <= LAST_SHARED_VERSION;
+  if (modules.length === 0 && !lacksFieldExpiry) return [];
+  // No server reports which module has which type, so any missing one may have it.
+  const modulesFor = (type: string): string[] =>
+    coreTypes.has(type) ? [] : type === VECTOR_SET ? modules.filter((name) => name === type) : loaded;
+  const slots = slotsOf(pair, topology);
+  for (const database of databases) {
+    const client = connect(source).in(database);
+    for await (const keys of typedKeys(client, slots)) {
+      if (keys === 'denied') return [{ kind: 'unknown types' }];
+      const found =
+        keys.find(({ type }) => modulesFor(type).length > 0) ??
+        (lacksFieldExpiry ? await findExpiringHash(client, keys) : undefined);
+      if (found !== undefined) return [{ kind: 'key', ...found, modules: modulesFor(found.type) }];
+    }
+  }
+  return loaded.length === 0 ? [] : [{ kind: 'modules', modules: loaded }];
+}
+
+/** Valkey 9.1 lists its Lua interpreter as a module. */
+function modulesOf({ info, modules }: Server): readonly string[] {
+  return isBundledNode(info) ? [VECTOR_SET] : modules.filter((name) => name !== 'lua');
+}
+
+/** Undefined for a replica, which gets all keys. */
+function slotsOf({ step, way, target }: Route, topology: Topology): SlotSet | undefined {
+  if ('slots' in step) return SlotSet.fromRanges(step.slots);
+  return way === 'import' ? SlotSet.fromRanges(nodeById(topology, target.id)?.slots ?? []) : undefined;
+}
+
+interface TypedKey {
+  readonly key: Buffer;
+  readonly type: string;
+}
+
+async function* typedKeys(
+  client: NodeClient,
+  slots: SlotSet | undefined,
+): AsyncGenerator<TypedKey[] | 'denied', void> {
+  let cursor = '0';
+  do {
+    const [reply] = await client.pipeline([['SCAN', cursor, 'COUNT', scanCount]], { repeatable: true });
+    if (!Array.isArray(reply)) return yield 'denied';
+    cursor = String(reply[0]);
+    const keys = keysIn(reply[1]).filter((key) => slots?.has(keySlot(key.latin1Slice())) !== false);
+    if (keys.length === 0) continue;
+    const types = await client.pipeline(
+      keys.map((key) => ['TYPE', key]),
+      { repeatable: true },
+    );
+    if (types.some((type) => type instanceof ReplyError && isAccessDenied(type.message)))
+      return yield 'denied';
+    yield keys.flatMap((key, index) =>
+      types[index] instanceof ReplyError ? [] : { key, type: String(types[index]) },
+    );
+  } while (cursor !== '0');
+}
+
+async function findExpiringHash(
+  client: NodeClient,
+  keys: readonly TypedKey[],
+): Promise<TypedKey | undefined> {
+  const hashes = keys.filter(({ type }) => type === 'hash');
+  if (hashes.length === 0) return undefined;
+  const payloads = await client.pipeline(
+    hashes.map(({ key }) => ['DUMP', key]),
+    { repeatable: true },
+  );
+  return hashes[
+    payloads.findIndex((payload) => Buffer.isBuffer(payload) && versionIn(payload) > LAST_SHARED_VERSION)
+  ];
+}

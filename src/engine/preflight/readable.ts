@@ -1,0 +1,116 @@
+/** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
+import { nodeById } from '../../cluster/topology.ts';
+import { escapeBytes } from '../../core/escape.ts';
+import { brandedVersion } from '../../protocol/text/server-replies.ts';
+import {
+  type Facts,
+  type Flow,
+  forEach,
+  isWritten,
+  type Mismatch,
+  type Objection,
+  type Rule,
+  type Server,
+} from './facts.ts';
+
+type Pair = Flow & { readonly source: Server };
+
+export const readableRule: Rule = {
+  name: 'readable',
+  holds: 'The nodes can read the data that they receive.',
+  judge: (facts) =>
+    forEach(
+      facts.flows.filter((flow): flow is Pair => flow.source !== undefined && flow.way !== 'promote'),
+      (flow) => (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
+    ),
+};
+
+function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
+  const { source, target, keys } = flow;
+  const [from, to] = [source, target].map(titleOf);
+  switch (mismatch.kind) {
+    case 'format':
+      return isWritten(flow) ? unreadableKeys(flow, facts) : unreadableSnapshot(flow, facts);
+    case 'older snapshot':
+      return {
+        outcome: 'warning',
+        message: `${to} can replicate ${from} only while no hash field has a time to live.`,
+      };
+    case 'unknown format':
+      return {
+        outcome: 'unknown',
+        message: `It is unknown whether ${to} can read the keys of ${from}, which refuses FUNCTION DUMP.`,
+      };
+    case 'unknown types':
+      return {
+        outcome: 'unknown',
+        message: `${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
+      };
+    case 'databases':
+      return {
+        outcome: keys > 0 ? 'refused' : 'warning',
+        message: `${source.name} has keys in ${listOf('database', mismatch.databases)}, which ${target.name} does not have.`,
+        remedy: `Restart ${target.name} as Valkey 9 or newer with cluster-databases ${Math.max(...mismatch.databases) + 1} or more.`,
+      };
+    case 'modules':
+      return {
+        outcome: 'warning',
+        message: `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. No key that it receives has the type of a module.`,
+      };
+    case 'key': {
+      const { key, type, modules } = mismatch;
+      const [what, needed] =
+        modules.length === 0
+          ? ['its fields have times to live', 'Redis 7.4, Valkey 9 or newer']
+          : [`it has the type ${type}`, `a server with the ${listOf('module', modules)}`];
+      return {
+        outcome: 'refused',
+        message: `${to} cannot read the key "${escapeBytes(key)}" of ${from}: ${what}.`,
+        remedy: `Run ${needed} on ${target.name}.`,
+      };
+    }
+  }
+}
+
+function unreadableKeys({ source, target, keys }: Pair, { plan }: Facts): Objection {
+  const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
+  if (keys === 0 && plan.options.engine !== 'atomic')
+    return {
+      outcome: 'warning',
+      message: `${message} The slots are empty; a write to them may stop the move.`,
+    };
+  return {
+    outcome: 'refused',
+    message,
+    remedy: `Keys can only move to the same or a newer version: upgrade ${target.name} first.`,
+  };
+}
+
+function unreadableSnapshot({ source, target }: Pair, { plan, topology }: Facts): Objection {
+  const [master, replica] = [source, target].map(titleOf);
+  // After a failover within its shard, a replica continues without a snapshot.
+  const masterId = nodeById(topology, target.id)?.masterId;
+  if (
+    plan.steps.some(
+      (step) => step.kind === 'take-over' && step.node.id === source.id && step.master.id === masterId,
+    )
+  )
+    return {
+      outcome: 'warning',
+      message: `${replica} will follow ${master} only until it needs a full synchronization. Replace it next.`,
+    };
+  return {
+    outcome: 'refused',
+    message: `${replica} cannot be a replica of ${master}: it cannot read all data of that version.`,
+    remedy:
+      'Use a server of the same or a newer version as the replica. To change to an older server or between Redis and Valkey, use trib backup and trib restore.',
+  };
+}
+
+function titleOf({ name, info }: Server): string {
+  return `${name} (${brandedVersion(info)})`;
+}
+
+function listOf(noun: string, items: readonly (string | number)[]): string {
+  return `${noun}${items.length > 1 ? 's' : ''} ${items.join(', ')}`;
+}
