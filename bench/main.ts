@@ -13,6 +13,7 @@ import { printHead, printRows, type Row } from './measure.ts';
 import { nodeSpeed } from './node-speed.ts';
 import { rdbRows } from './rdb.ts';
 import { rebalanceRows } from './rebalance.ts';
+import { redis8Rows } from './redis8.ts';
 import { replicationRows } from './replication.ts';
 import { reshardRows } from './reshard.ts';
 import { sentinelRows } from './sentinel.ts';
@@ -26,6 +27,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   pause: clientPauseRows,
   rebalance: rebalanceRows,
   atomic: atomicRows,
+  redis8: redis8Rows,
   start: async () => [...(await startRows()), await createRow()],
   large: largeClusterRows,
   thousand: thousandNodeRows,

@@ -9,8 +9,9 @@ const client = `
   let [sentMs, longestMs, asked] = [0, 0, 0];
   const next = () => workerData.requests[asked++ % workerData.requests.length];
   const ask = () => { sentMs = performance.now(); socket.write(next() + '\\r\\n'); };
+  const again = workerData.restMs === 0 ? ask : () => setTimeout(ask, workerData.restMs);
   socket.once('connect', () => { ask(); parentPort.postMessage('ready'); });
-  socket.on('data', () => { longestMs = Math.max(longestMs, performance.now() - sentMs); ask(); });
+  socket.on('data', () => { longestMs = Math.max(longestMs, performance.now() - sentMs); again(); });
   socket.on('error', () => {});
   parentPort.on('message', () => { parentPort.postMessage(longestMs); socket.destroy(); parentPort.close(); });
 `;
@@ -25,9 +26,13 @@ export function watchPauses(port: number, key: string): Promise<PauseWatch> {
   return watchReplies(port, [`GET ${key}`]);
 }
 
-/** Like watchPauses, with any requests in rotation. */
-export async function watchReplies(port: number, requests: readonly string[]): Promise<PauseWatch> {
-  const worker = new Worker(client, { eval: true, workerData: { port, requests } });
+/** Like watchPauses, with any requests in rotation. `restMs` between requests leaves the processor to others. */
+export async function watchReplies(
+  port: number,
+  requests: readonly string[],
+  restMs = 0,
+): Promise<PauseWatch> {
+  const worker = new Worker(client, { eval: true, workerData: { port, requests, restMs } });
   const message = (): Promise<unknown> => new Promise((resolve) => worker.once('message', resolve));
   await message();
   return {

@@ -16,14 +16,14 @@ export const fillings = [
 ].map((filling) => ({ ...filling, bytesEach: 100 }));
 
 /** Starts three masters with all slots and keys, and three without slots. */
-export async function sixMasters(engine: TestEngine = 'redis-server'): Promise<Servers> {
+export async function sixMasters(engine: TestEngine = 'redis-server', keys = fillings): Promise<Servers> {
   const servers = await startServers(Array(6).fill(engine));
   try {
     const first = servers.addresses.slice(0, 3);
     const made = await redisCli(['--cluster', 'create', ...first, '--cluster-yes']);
     if (made.code !== 0) throw new Error(made.stdout);
     await untilOk({ ...servers, nodes: servers.nodes.slice(0, 3) });
-    for (const { master, ...filling } of fillings) {
+    for (const { master, ...filling } of keys) {
       await fillSlots(servers.nodes[master]?.port ?? 0, filling);
     }
     for (const { port } of servers.nodes.slice(3)) {

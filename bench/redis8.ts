@@ -1,0 +1,103 @@
+/**
+ * Compares trib with redis-cli 8.8 on Redis 8.8, with 3 million keys or TRIB_BENCH_KEYS: a reshard, and a rebalance
+ * from three to six masters. redis-cli runs once, with a pipeline of 100 instead of 10, because it takes so long.
+ */
+import { dirname, join } from 'node:path';
+import { SLOT_COUNT } from '../src/protocol/slots/key-slot.ts';
+import { programOf } from '../test/helpers/engines.ts';
+import { slotTags } from '../test/helpers/slot-tags.ts';
+import { expectFilled, idsOf, untilAgreed } from './clusters.ts';
+import { fasterRow, median, milliseconds, type Row, timeCommand } from './measure.ts';
+import { watchReplies } from './pause-watch.ts';
+import { sixMasters } from './rebalance.ts';
+
+const redisCli = join(dirname(programOf('redis-8.8')), 'redis-cli');
+const keysEach = Math.ceil(Number(process.env['TRIB_BENCH_KEYS'] ?? 3_000_000) / SLOT_COUNT);
+const bytesEach = 100;
+const fillings = [
+  { master: 0, firstSlot: 0, slots: 5461, keysEach, bytesEach },
+  { master: 1, firstSlot: 5461, slots: 5462, keysEach, bytesEach },
+  { master: 2, firstSlot: 10923, slots: 5461, keysEach, bytesEach },
+];
+const reshardedSlots = '4000';
+const ourRounds = 3;
+const goal = 20;
+
+/** Runs a tool and returns its duration in ms. */
+type Tool = (seed: string, ids: readonly string[]) => number;
+
+const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words, '--yes']);
+const peer = (...words: string[]): number =>
+  timeCommand(redisCli, ['--cluster', ...words, '--cluster-pipeline', '100', '--cluster-yes']);
+
+export async function redis8Rows(): Promise<Row[]> {
+  return [
+    ...(await compare(
+      `reshard of ${reshardedSlots} slots`,
+      (seed, [from = '', to = '']) =>
+        trib('reshard', seed, '--from', from, '--to', to, '--slots', reshardedSlots),
+      (seed, [from = '', to = '']) =>
+        peer('reshard', seed, '--cluster-from', from, '--cluster-to', to, '--cluster-slots', reshardedSlots),
+    )),
+    ...(await compare(
+      'rebalance from three to six masters',
+      (seed) => trib('rebalance', seed, '--use-empty-masters'),
+      (seed) => peer('rebalance', seed, '--cluster-use-empty-masters'),
+    )),
+  ];
+}
+
+async function compare(name: string, ourTool: Tool, peerTool: Tool): Promise<Row[]> {
+  const ours: Run[] = [];
+  for (let round = 0; round < ourRounds; round++) ours.push(await runOnNewCluster(ourTool));
+  const theirs = await runOnNewCluster(peerTool);
+  const waitMs = median(ours.map((run) => run.waitMs));
+  const keys = (keysEach * SLOT_COUNT).toLocaleString('en');
+  return [
+    fasterRow(
+      `Redis 8.8, ${keys} keys of ${bytesEach} B: ${name}; redis-cli, pipeline 100`,
+      median(ours.map(({ tookMs }) => tookMs)),
+      theirs.tookMs,
+      goal,
+    ),
+    {
+      name: 'longest wait of a client that writes meanwhile',
+      ours: milliseconds(waitMs),
+      peer: milliseconds(theirs.waitMs),
+      figure: `${(waitMs / theirs.waitMs).toFixed(2)} x`,
+      goal: '-',
+      met: true,
+    },
+  ];
+}
+
+interface Run {
+  readonly tookMs: number;
+  readonly waitMs: number;
+}
+
+/** Throws unless every key is right afterwards. */
+async function runOnNewCluster(tool: Tool): Promise<Run> {
+  const servers = await sixMasters('redis-8.8', fillings);
+  try {
+    const ports = servers.nodes.map(({ port }) => port);
+    const ids = await idsOf(servers);
+    const tags = slotTags();
+    // A client on each master with keys. It writes, because the handover of slots pauses only writes.
+    const watches = await Promise.all(
+      fillings.map(({ master, firstSlot, slots }) => {
+        const writes = [firstSlot, firstSlot + slots - 1].map(
+          (slot) => `SET {${tags[slot]}}:0 ${'x'.repeat(bytesEach)}`,
+        );
+        return watchReplies(ports[master] ?? 0, writes, 2);
+      }),
+    );
+    const tookMs = tool(servers.addresses[0] ?? '', ids);
+    const waitMs = Math.max(...(await Promise.all(watches.map((watch) => watch.end()))));
+    await untilAgreed(ports);
+    await expectFilled(servers, fillings);
+    return { tookMs, waitMs };
+  } finally {
+    await servers.stop();
+  }
+}
