@@ -74,7 +74,7 @@ describeOn(allEngines, (targetEngine) => {
         const error = await run().catch((reason: unknown) => reason);
         expect(error).toBeInstanceOf(TribError);
         expect((error as TribError).message).toMatch(
-          /^(Redis|Valkey) [\d.]+ \(127.0.0.1:\d+\) writes keys in a format that (Redis|Valkey) [\d.]+ \(127.0.0.1:\d+\) cannot read\.$/,
+          /^((Redis|Valkey) [\d.]+|bundled node) \(127.0.0.1:\d+\) writes keys in a format that ((Redis|Valkey) [\d.]+|bundled node) \(127.0.0.1:\d+\) cannot read\.$/,
         );
         expect(await target.client.text('DBSIZE')).toBe('0');
         expect(await contents(client)).toEqual(before);

@@ -44,6 +44,23 @@ describe('sideBySide', () => {
     expect(await rounds('1>2', '1>3')).toEqual([['1>2'], ['1>3']]);
   });
 
+  it('runs exclusive migrations side by side unless they share a node', async () => {
+    const log: string[] = [];
+    const all = sideBySide(
+      ['1>3', '2>3', '4>5'].map(moveOf),
+      async ({ source }, turn) => {
+        await turn.take('exclusive');
+        log.push(source.address.port === 4 ? 'other' : 'shared');
+        await new Promise((resolve) => setImmediate(resolve));
+        log.push('end');
+        return [];
+      },
+      { signal: undefined },
+    );
+    await Promise.all(all);
+    expect(log.slice(0, log.indexOf('end')).sort()).toEqual(['other', 'shared']);
+  });
+
   it('starts no further move after a failure', async () => {
     const results = await Promise.allSettled(
       sideBySide(

@@ -36,7 +36,12 @@ export class Inspector {
     const { pool } = this.#tools;
     const sources = poolOfSource(pool, this.#options.sourceCredentials);
     const connect: Connect = ({ id, address }, purpose) => (id === '' ? sources : pool).at(address, purpose);
-    const answers = ({ id }: End): boolean => id === '' || nodeById(topology, id)?.view !== undefined;
+    // The survey of the cluster does not include them.
+    const joining = plan.steps.flatMap((step) =>
+      step.kind === 'join' && nodeById(topology, step.node.id) === undefined ? step.node.id : [],
+    );
+    const answers = ({ id }: End): boolean =>
+      id === '' || joining.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
       const routes = await askRoutes(present, topology, answers, connect);

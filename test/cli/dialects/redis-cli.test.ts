@@ -74,6 +74,7 @@ describe('command lines of redis-cli', () => {
   it.each([
     ['--pass p --user u --cluster check a:1', 'check --pass=p --user=u a:1'],
     ['--cluster check a:1 --askpass --no-auth-warning', 'check --askpass a:1'],
+    ['--name job --cluster check a:1', 'check a:1'],
     ['--cluster check -p 7000', 'check 127.0.0.1:7000'],
     ['-h ::1 -p 7000 --cluster check', 'check [::1]:7000'],
     ['-h elsewhere -p 1 --cluster check a:1', 'check a:1'],
