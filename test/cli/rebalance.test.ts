@@ -6,6 +6,7 @@ import { describeOn, describeOnRedis7, needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/intact.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { redisCli, trib } from '../helpers/run.ts';
+import { until } from '../helpers/servers.ts';
 import { startTraffic } from '../helpers/traffic.ts';
 
 const seed = 20_251_121;
@@ -18,6 +19,8 @@ async function meet(live: LiveCluster, indexes: readonly number[]): Promise<void
     await connection.text('CLUSTER', 'MEET', '127.0.0.1', live.ports[0] ?? 0);
     connection.close();
   }
+  // MEET is asynchronous. The handshake may go on, and the other masters need not know the new ones yet.
+  await until(async () => (await live.linesOf(0)).length >= live.ports.length, 'the first node to be met');
 }
 
 async function keysOf(live: LiveCluster, index: number): Promise<number> {

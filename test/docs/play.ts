@@ -59,7 +59,7 @@ export class Player {
     expect([0, 130], stderr).toContain(code);
   }
 
-  /** Compares the output on the page with the first lines on a terminal, regardless of line breaks. */
+  /** Compares the output on the page with the first lines on a terminal, regardless of line breaks and durations. */
   async #compareScreen(text: string, output: string, code: number): Promise<void> {
     const { env } = this.#shell;
     const terminal = await openTerminal({ columns: 200, env });
@@ -97,5 +97,8 @@ export class Player {
 }
 
 function inOneLine(text: string): string {
-  return text.replace(/\s+/g, ' ').trim();
+  return text
+    .replace(/\s+/g, ' ')
+    .replace(/ in [\d.]+ m?s\b/g, ' in some time')
+    .trim();
 }

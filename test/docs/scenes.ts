@@ -15,9 +15,7 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
   ['README.md', 'npm install --global ./trib-0.1.0.tgz', 'changes this machine, and needs the network'],
   ['README.md', 'npm install --save-dev ../trib/trib-0.1.0.tgz', 'needs the network'],
-  ['README.md', 'npm ci', 'needs the network'],
-  ['README.md', 'npm test', 'runs this test'],
-  ['README.md', 'scripts/install-servers.sh', 'needs the network'],
+  ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
   [
     'docs/local-clusters.md',
     'yaml 1',
@@ -42,7 +40,15 @@ const certificates = '"$(dirname "$(find "$TMPDIR" -name ca.crt)")"';
 /** By page. A page without a scene needs none. */
 export const scenes: Readonly<Record<string, Scene>> = {
   'README.md': {
-    steps: { 'npm run demo': { words: { npm: 'npm --prefix "$PROJECT"' } } },
+    steps: {
+      'npm ci && npm run demo': { words: { 'npm ci && npm': 'npm --prefix "$PROJECT"' } },
+      'trib reshard 127.0.0.1:7001 --from 127.0.0.1:7001 --to 127.0.0.1:7002 --slots 1000 --yes': {
+        before: [
+          'trib wait 127.0.0.1:7001',
+          "seq 20000 | sed 's/.*/set key:& v/' | redis-cli -c -u redis://127.0.0.1:7001",
+        ],
+      },
+    },
   },
 
   'docs/administration.md': {
