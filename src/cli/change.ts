@@ -14,6 +14,7 @@ export interface ChangeFlags {
   readonly 'allow-eviction'?: boolean | undefined;
   readonly 'ignore-lagging-replicas'?: boolean | undefined;
   readonly 'replica-timeout'?: number | undefined;
+  readonly 'allow-data-loss'?: boolean | undefined;
   readonly plan?: string | undefined;
   /** Maximum time for nodes to discover each other and agree, in milliseconds. */
   readonly 'join-timeout'?: number | undefined;
@@ -55,6 +56,7 @@ export async function runChange(
         allowEviction: flags['allow-eviction'],
         ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
         replicaTimeoutMs: flags['replica-timeout'],
+        allowDataLoss: flags['allow-data-loss'],
         dryRun: flags['dry-run'],
         ...(flags['join-timeout'] === undefined ? {} : { joinTimeoutMs: flags['join-timeout'] }),
       }),

@@ -75,3 +75,11 @@ export const guardFlags = {
     helpGroup: 'SAFETY',
   }),
 };
+
+/** For commands that promote, reset or join nodes, or assign slots. */
+export const dataLossFlags = {
+  'allow-data-loss': boolean({
+    summary: 'Proceed although the plan discards keys that no remaining node would have.',
+    helpGroup: 'SAFETY',
+  }),
+};

@@ -60,6 +60,7 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
     case 'open-slots':
     case 'close-slots':
     case 'close-on-replica':
+    case 'adopt':
     case 'take-slots':
     case 'drop-claim':
     case 'announce-slots':

@@ -2,11 +2,13 @@
  * Sends commands over one connection and assigns the replies to them. Does not reconnect (see node-client.ts) and
  * does not interpret commands.
  */
+
 import { connect, type Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { isMaxClients } from '../protocol/text/server-replies.ts';
 import { type Command, ConnectionLost, encodeCommands, nameOf, type Reply, ReplyError } from './command.ts';
 import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
@@ -184,6 +186,8 @@ export class Connection {
   }
 
   #onReply(reply: Reply): void {
+    if (!this.#hasReplied && reply instanceof ReplyError && isMaxClients(reply.message))
+      this.#fail(lost(this.address, reply.message));
     this.#hasReplied = true;
     const [batch] = this.#pending;
     if (batch === undefined) return;

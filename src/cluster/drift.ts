@@ -2,7 +2,9 @@
  * Finds settings that matter and differ between nodes: after a failover, those of another node apply. Passwords are
  * compared, never known. Pure.
  */
+
 import type { Finding } from './health.ts';
+import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';
 
@@ -23,17 +25,27 @@ export const secretSettings = ['requirepass', 'masterauth', 'masteruser'] as con
 export function findDrift(topology: Topology): Finding[] {
   const asked = topology.nodes.filter(({ view }) => view?.settings !== undefined);
   return [
-    ...comparedSettings.flatMap((name) => differing(name, asked)),
+    ...comparedSettings.flatMap((name) => differing(name, asked, seedsOf(topology))),
     ...differingPasswords(asked),
     ...mixedVersions(answeringNodes(topology)),
   ];
 }
 
-function differing(name: string, nodes: readonly ClusterNode[]): Finding[] {
+function differing(name: string, nodes: readonly ClusterNode[], seeds: string): Finding[] {
   const groups = grouped(nodes, ({ view }) => view?.settings?.get(name));
   if (groups.size < 2) return [];
   const values = [...groups].map(([value, its]) => `${value} on ${namesOf(its)}`);
-  return [drift(`Setting ${name} is not the same everywhere: ${values.join('; ')}.`, nodes)];
+  const remedy: Remedy = {
+    action: 'inspect',
+    text: 'Set it everywhere',
+    command: `trib call ${seeds} config set ${name} VALUE`,
+  };
+  return [
+    {
+      ...drift(`Setting ${name} is not the same everywhere: ${values.join('; ')}.`, nodes),
+      remedies: [remedy],
+    },
+  ];
 }
 
 function differingPasswords(nodes: readonly ClusterNode[]): Finding[] {

@@ -7,7 +7,7 @@
 import type { Severity } from '../core/severity.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf, type SlotRange } from '../protocol/slots/slot-set.ts';
-import { cureOf } from './cures.ts';
+import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { isSettled } from './merge.ts';
@@ -18,7 +18,9 @@ import {
   migrationsIn,
 } from './migrations.ts';
 import { badMixtureOf } from './mixture.ts';
+import { describeState, stateOf } from './node-state.ts';
 import { findRefusedWrites } from './refused-writes.ts';
+import type { Remedy } from './remedy.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
 import { findRisks } from './resilience.ts';
 import {
@@ -43,6 +45,15 @@ import { findUntestedVersions } from './versions.ts';
 export type { Severity };
 
 export type FindingKind =
+  | 'master-unavailable'
+  | 'master-lost-data'
+  | 'stranded-keys'
+  | 'partition'
+  | 'split-brain'
+  | 'two-clusters'
+  | 'replica-without-master'
+  | 'outsider'
+  | 'no-failover-majority'
   | 'not-in-cluster'
   | 'unreachable'
   | 'failing'
@@ -76,14 +87,28 @@ export interface Finding {
   /** IDs of the affected nodes. */
   readonly nodes: readonly string[];
   readonly slots: readonly SlotRange[];
-  /** The remedy: a sentence with command lines between backquotes. */
+  /** What to do, in this order. A symptom has none of its own. */
+  readonly remedies?: readonly Remedy[];
+  /** The remedies, or those of its cause, as sentences with command lines between backquotes. */
   readonly cure?: string;
+  /** For a symptom: the kind of the finding that explains it. */
+  readonly causedBy?: FindingKind;
+  /** The nodes that hold data of the slots. */
+  readonly copies?: readonly CopyReport[];
 }
 
-/** Errors first, then warnings, then notes. The result does not depend on the order in which the nodes are listed. */
+export interface CopyReport {
+  readonly id: string;
+  readonly address: string;
+  readonly keys: number;
+  readonly replicationId: string | null;
+  readonly offset: number | null;
+}
+
+/** Errors, warnings and notes, each with causes first. The order in which the nodes are listed does not matter. */
 export function findProblems(given: Topology): Finding[] {
   const topology: Topology = { ...given, nodes: inOrder(given) };
-  const findings = [
+  return diagnose(topology, [
     ...unreachableNodes(topology),
     ...failingNodes(topology),
     ...findDisagreements(topology),
@@ -106,14 +131,7 @@ export function findProblems(given: Topology): Finding[] {
     ...migratingSlots(topology),
     ...failedMigrations(topology),
     ...notInCluster(topology),
-  ];
-  const order: readonly Severity[] = ['error', 'warning', 'note'];
-  return order
-    .flatMap((severity) => findings.filter((finding) => finding.severity === severity))
-    .map((finding) => {
-      const cure = cureOf(finding, topology);
-      return cure === undefined ? finding : { ...finding, cure };
-    });
+  ]);
 }
 
 export function hasErrors(findings: readonly Finding[]): boolean {
@@ -155,12 +173,16 @@ function failedMigrations(topology: Topology): Finding[] {
   });
 }
 
-function unreachableNodes({ nodes }: Topology): Finding[] {
-  return nodes
+function unreachableNodes(topology: Topology): Finding[] {
+  return topology.nodes
     .filter(({ silence }) => silence !== undefined)
-    .map((node) =>
-      finding('unreachable', 'error', `Node ${nameOfNode(node)} is unreachable: ${node.silence}`, [node]),
-    );
+    .map((node) => {
+      const state =
+        stateOf(topology, node) === 'down'
+          ? `is unreachable: ${node.silence}`
+          : `${describeState(topology, node)}.`;
+      return finding('unreachable', 'error', `Node ${nameOfNode(node)} ${state}`, [node]);
+    });
 }
 
 function failingNodes(topology: Topology): Finding[] {
@@ -192,7 +214,7 @@ function openSlots(topology: Topology): Finding[] {
 function openOnReplicas(topology: Topology): Finding[] {
   return slotsLeftOnReplicas(topology).map(({ replica, master, slots }) => {
     const ranges = rangesOf(slots);
-    const message = `Replica ${nameOfNode(replica)} has slots open that are closed on its master ${nameOfNode(master)}: ${formatRanges(ranges, ',')}. trib fix closes them.`;
+    const message = `Replica ${nameOfNode(replica)} has slots open that are closed on its master ${nameOfNode(master)}: ${formatRanges(ranges, ',')}.`;
     return finding('open-on-replica', 'warning', message, [replica], ranges);
   });
 }

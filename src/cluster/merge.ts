@@ -41,7 +41,7 @@ export function mergeViews(
   silences: readonly Silence[] = [],
 ): Topology {
   const viewOf = new Map(views.map((view) => [view.id, view]));
-  const silenceAt = new Map(silences.map(({ address, reason }) => [formatAddress(address), reason]));
+  const silenceAt = new Map(silences.map((silence) => [formatAddress(silence.address), silence]));
   const ids = new Set<string>();
   const [seedView] = views;
   if (seedView !== undefined) ids.add(seedView.id);
@@ -59,20 +59,18 @@ export function mergeViews(
 }
 
 /** Replaces the views of a topology. Nodes that did not answer keep the reason. */
-export function withViews({ seed, nodes }: Topology, views: readonly NodeView[]): Topology {
-  const silences = nodes.flatMap(({ address, silence }) =>
-    silence === undefined ? [] : [{ address, reason: silence }],
+export function withViews(topology: Topology, views: readonly NodeView[]): Topology {
+  const silences = topology.nodes.flatMap(({ address, silence, refusal, loadedPercent }) =>
+    silence === undefined ? [] : [{ address, reason: silence, refusal, loadedPercent }],
   );
-  return mergeViews(seed, views, silences);
+  return { ...topology, ...mergeViews(topology.seed, views, silences) };
 }
 
-/** What the node reports about itself, or else what the first other node reports about it. */
+/** What the node reports about itself, or else the newest report of another: one that was cut off may miss a promotion. */
 function lineOf(id: string, own: NodeView | undefined, views: readonly NodeView[]): NodeLine | undefined {
-  for (const view of own === undefined ? views : [own]) {
-    const line = lineIn(view, id);
-    if (line !== undefined) return line;
-  }
-  return undefined;
+  if (own !== undefined) return lineIn(own, id);
+  const lines = distinctViews(views).flatMap((view) => lineIn(view, id) ?? []);
+  return lines.sort((a, b) => b.configEpoch - a.configEpoch)[0];
 }
 
 function clusterNode(
@@ -80,11 +78,13 @@ function clusterNode(
   view: NodeView | undefined,
   views: readonly NodeView[],
   suspectedBy: readonly string[],
-  silenceAt: ReadonlyMap<string, string>,
+  silenceAt: ReadonlyMap<string, Silence>,
 ): ClusterNode {
   const address = view?.address ?? { host: line.ip === '' ? line.hostname : line.ip, port: line.port };
   // A node may not know its own address yet; nodes that met it do.
   const ip = line.ip !== '' ? line.ip : (addressSeenByOthers(line.id, views) ?? '');
+  const silence = view === undefined ? silenceAt.get(formatAddress(address)) : undefined;
+  const refusal = view?.loadedPercent === undefined ? silence?.refusal : 'loading';
   return {
     id: line.id,
     address,
@@ -101,8 +101,8 @@ function clusterNode(
     configEpoch: line.configEpoch,
     suspectedBy,
     view,
-    silence:
-      view === undefined ? (silenceAt.get(formatAddress(address)) ?? 'its address is unknown') : undefined,
+    silence: view === undefined ? (silence?.reason ?? 'its address is unknown') : undefined,
+    ...(refusal !== undefined && { refusal, loadedPercent: (view ?? silence)?.loadedPercent }),
   };
 }
 

@@ -3,8 +3,10 @@
  * out of memory. Pure.
  * Source: Redis 7.0 server.c processCommand, writeCommandsDeniedByDiskError.
  */
+
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { Finding } from './health.ts';
+import type { Remedy } from './remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, type Topology } from './topology.ts';
 
 /** Settings that decide it, beside those that all nodes should share. */
@@ -15,19 +17,19 @@ interface Refusal {
   readonly code: 'MISCONF' | 'NOREPLICAS' | 'OOM';
   /** Completes "Master X refuses writes". */
   readonly reason: string;
-  readonly cure: string;
+  readonly remedy: Remedy;
 }
 
 export function findRefusedWrites(topology: Topology): Finding[] {
   const seed = nameOfNode({ address: topology.seed });
   return mastersOf(topology).flatMap((node) =>
-    refusalsOf(node, seed).map(({ reason, cure }) => ({
+    refusalsOf(node, seed).map(({ reason, remedy }) => ({
       kind: 'refuses-writes',
       severity: 'error',
       message: `Master ${nameOfNode(node)} refuses writes: ${reason}.`,
       nodes: [node.id],
       slots: [],
-      cure,
+      remedies: [remedy],
     })),
   );
 }
@@ -50,14 +52,20 @@ export function writeRefusalsOf(
     found.push({
       code: 'MISCONF',
       reason: 'its last save to disk failed (MISCONF)',
-      cure: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it.',
+      remedy: {
+        action: 'inspect',
+        text: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
+      },
     });
   }
   if (info.get('aof_enabled') === '1' && info.get('aof_last_write_status') === 'err') {
     found.push({
       code: 'MISCONF',
       reason: 'it cannot write to its append only file (MISCONF)',
-      cure: 'See its log and the free space of its disk. The node tries again every second.',
+      remedy: {
+        action: 'inspect',
+        text: 'See its log and the free space of its disk. The node tries again every second',
+      },
     });
   }
   const wanted = Number(settings.get('min-replicas-to-write') ?? 0);
@@ -67,14 +75,22 @@ export function writeRefusalsOf(
     found.push({
       code: 'NOREPLICAS',
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,
-      cure: `Start its replicas again, or add one: \`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}\`.`,
+      remedy: {
+        action: 'inspect',
+        text: 'Start its replicas again, or add one',
+        command: `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
+      },
     });
   }
   if (isFull(info)) {
     found.push({
       code: 'OOM',
       reason: 'it has reached maxmemory, and its maxmemory-policy is noeviction (OOM)',
-      cure: `Raise maxmemory, or move slots to other masters: \`trib rebalance ${seed} --by memory\`.`,
+      remedy: {
+        action: 'inspect',
+        text: 'Raise maxmemory, or move slots to other masters',
+        command: `trib rebalance ${seed} --by memory`,
+      },
     });
   }
   return found;

@@ -2,16 +2,27 @@
  * Finds what would aggravate the next failure: replicas that lag or share the host or zone of their master, and a
  * host or zone with the majority of the masters. Pure.
  */
+import { tolerableLagBytes } from './copies.ts';
 import type { Finding, FindingKind } from './health.ts';
-import { type ClusterNode, nameOfNode, nodeById, slotHolders, type Topology } from './topology.ts';
+import {
+  type ClusterNode,
+  nameOfNode,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  type Topology,
+} from './topology.ts';
 
-/** A smaller lag is normal under load. */
-const tolerableLagBytes = 1_000_000;
 /** A master sends a ping every ten seconds by default (repl-ping-replica-period). */
 const tolerableSilenceSeconds = 30;
 
 export function findRisks(topology: Topology): Finding[] {
-  return [...replicasBehind(topology), ...replicasBesideMaster(topology), ...majoritiesAtRisk(topology)];
+  return [
+    ...replicasBehind(topology),
+    ...replicasBesideMaster(topology),
+    ...tooFewVoters(topology),
+    ...majoritiesAtRisk(topology),
+  ];
 }
 
 function replicasBehind(topology: Topology): Finding[] {
@@ -65,6 +76,14 @@ function replicasBesideMaster(topology: Topology): Finding[] {
       return [risk('replica-beside-master', message, [node])];
     });
   });
+}
+
+/** A failed master still counts among the voters. Without replicas, no failover is expected. */
+function tooFewVoters(topology: Topology): Finding[] {
+  const voters = slotHolders(topology);
+  if (voters.length > 2 || voters.every(({ id }) => replicasOf(topology, id).length === 0)) return [];
+  const message = `No automatic failover can win a vote: only masters with slots vote, and if ${voters.length === 1 ? 'the only one' : 'one of the 2'} fails, no majority is left.`;
+  return [risk('no-failover-majority', message, voters)];
 }
 
 function majoritiesAtRisk(topology: Topology): Finding[] {

@@ -12,7 +12,7 @@ import { answeringNodes, type ClusterNode, lineIn, type Topology } from './topol
  * node of another. After a network partition the addresses are unchanged: MEET would not help.
  */
 export function hasLostAddresses(topology: Topology): boolean {
-  const groups = linkedGroups(answeringNodes(topology));
+  const groups = connectedGroups(answeringNodes(topology), (a, b) => isLinked(a, b) || isLinked(b, a));
   return groups.some((group) =>
     group.some(({ view }) =>
       groups.some((others) => others !== group && others.some((other) => isSoughtElsewhere(view, other))),
@@ -29,8 +29,11 @@ function isAt({ ip, port, flags }: NodeLine, address: Address): boolean {
   return !flags.includes('noaddr') && formatAddress({ host: ip, port }) === formatAddress(address);
 }
 
-/** Groups nodes that are connected by links in either direction. */
-function linkedGroups(nodes: readonly ClusterNode[]): ClusterNode[][] {
+/** Groups nodes that are connected directly or through others. */
+export function connectedGroups(
+  nodes: readonly ClusterNode[],
+  areConnected: (a: ClusterNode, b: ClusterNode) => boolean,
+): ClusterNode[][] {
   const groups: ClusterNode[][] = [];
   const left = new Set(nodes);
   for (const first of nodes) {
@@ -38,7 +41,7 @@ function linkedGroups(nodes: readonly ClusterNode[]): ClusterNode[][] {
     const group = [first];
     for (const node of group) {
       for (const other of left) {
-        if (!isLinked(node, other) && !isLinked(other, node)) continue;
+        if (!areConnected(node, other)) continue;
         left.delete(other);
         group.push(other);
       }

@@ -2,8 +2,10 @@
  * Combines the topology with the number of keys that each master holds in doubtful slots, and finds those slots.
  * Pure: execute/slot-facts.ts queries the nodes.
  */
+
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { isUp } from './node-state.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
@@ -34,7 +36,7 @@ export function holdersOf({ keys }: SlotFacts, slot: number): ReadonlyMap<string
 
 /** Masters that were queried: only a master's own report counts as a claim. */
 export function answeringMasters(topology: Topology): ClusterNode[] {
-  return mastersOf(topology).filter(({ view }) => view !== undefined);
+  return mastersOf(topology).filter(isUp);
 }
 
 /** Masters that claim each slot, the winner first. Slots with the same claimant share an array. */

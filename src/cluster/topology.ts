@@ -25,6 +25,11 @@ export interface NodeView {
   readonly currentEpoch: number;
   /** Keys in all databases. */
   readonly keyCount: number;
+  /** Counted only if its role does not tell which slots its keys belong to. */
+  readonly keysBySlot?: ReadonlyMap<number, number>;
+  /** Present while it loads a data set. */
+  readonly loadedPercent?: number | undefined;
+  readonly uptimeSeconds?: number | undefined;
   /** For a replica: true if the link to its master is up. */
   readonly masterLinkUp: boolean | undefined;
   readonly replication: Replication;
@@ -53,13 +58,26 @@ export interface Replication {
   readonly syncing: boolean;
   /** Seconds since a replica last received data from its master. */
   readonly silentSeconds: number | undefined;
+  /** Replication ID: names the history to which the offset belongs. */
+  readonly id?: string | undefined;
+  /** The history that the present one continues, and the offset at which they part. */
+  readonly former?: { readonly id: string; readonly offset: number } | undefined;
+  /** The address from which a replica replicates. */
+  readonly source?: Address | undefined;
+  /** Seconds since a replica lost its link; -1 if it has had none since it started. */
+  readonly downSeconds?: number | undefined;
 }
+
+/** Why a node that runs does not serve trib. "denied": the login. "stale": a replica replies MASTERDOWN. */
+export type Refusal = 'loading' | 'busy' | 'max-clients' | 'denied' | 'stale' | 'not-clustered';
 
 /** A node that did not answer or refused. */
 export interface Silence {
   readonly address: Address;
   /** The reason, for an operator. */
   readonly reason: string;
+  readonly refusal?: Refusal | undefined;
+  readonly loadedPercent?: number | undefined;
 }
 
 export interface ClusterNode {
@@ -83,6 +101,9 @@ export interface ClusterNode {
   readonly suspectedBy: readonly string[];
   readonly view: NodeView | undefined;
   readonly silence: string | undefined;
+  /** Newer servers tell their view while they load, so a node may have both. */
+  readonly refusal?: Refusal | undefined;
+  readonly loadedPercent?: number | undefined;
 }
 
 export interface Topology {
@@ -90,6 +111,10 @@ export interface Topology {
   readonly seed: Address;
   /** The seed first, then in the order of the seed's CLUSTER NODES, then nodes that only others know. */
   readonly nodes: readonly ClusterNode[];
+  /** Nodes that are no members, at the address of a member or at one that the operator listed. */
+  readonly outsiders?: readonly ClusterNode[];
+  /** The operator's other addresses that led to further nodes. */
+  readonly listed?: readonly Address[];
 }
 
 export function countSlots(ranges: readonly SlotRange[]): number {

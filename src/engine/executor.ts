@@ -13,6 +13,7 @@ import { TemporarySettings } from '../execute/temporary-settings.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { GatherKeys, MoveSlots, Plan, Step } from '../plan/plan.ts';
 import { activateMasters } from '../steps/activate-masters/run.ts';
+import { adopt } from '../steps/adopt/run.ts';
 import { assignSlots } from '../steps/assign-slots/run.ts';
 import { cancelMigration } from '../steps/cancel-migration/run.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
@@ -192,6 +193,7 @@ const runners: {
   'assign-slots': assignSlots,
   'activate-masters': activateMasters,
   'set-config-epoch': setConfigEpoch,
+  adopt,
   meet,
   'wait-joined': waitJoined,
   replicate,

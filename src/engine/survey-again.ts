@@ -1,10 +1,19 @@
 /** Surveys the nodes of a plan again after its approval, and refuses a plan that the cluster has outdated. */
+
 import type { ClientPool } from '../client/pool.ts';
-import { withViews } from '../cluster/merge.ts';
-import { type ClusterNode, hasAddress, type NodeView, nodeById, type Topology } from '../cluster/topology.ts';
+import { mergeViews } from '../cluster/merge.ts';
+import {
+  type ClusterNode,
+  hasAddress,
+  type NodeView,
+  nodeById,
+  type Silence,
+  type Topology,
+} from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import type { TribEvent } from '../execute/events.ts';
 import { askNode } from '../execute/survey.ts';
+import { silenceOf, withKeysBySlot } from '../execute/survey-outage.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
@@ -21,7 +30,9 @@ export async function* surveyAgain(
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, Topology> {
   const impatient = pool.impatient();
-  const now = await askEach(approved, impatient).finally(() => impatient.close());
+  const now = await askEach(approved, impatient)
+    .then((found) => withKeysBySlot(impatient, found))
+    .finally(() => impatient.close());
   const changes = changesBetween(approved, now);
   if (changes.length === 0) return now;
   const heading = 'The cluster has changed since the plan was made:';
@@ -38,21 +49,22 @@ export async function* surveyAgain(
 /** Queries each node at its known address, since nodes that are to join do not know the others yet. */
 async function askEach(before: Topology, pool: ClientPool): Promise<Topology> {
   const parser = new NodesParser();
+  const silences: Silence[] = [];
   const ask = async ({ id, address, view }: ClusterNode): Promise<NodeView[]> => {
     const timeoutMs = view === undefined ? shortTimeoutMs : replyTimeoutMs;
     const settings = view?.settings !== undefined;
-    const found = await askNode(pool, address, { parser, timeoutMs, settings }).catch(() => undefined);
-    return found?.id === id ? [found] : [];
+    const found = await askNode(pool, address, { parser, timeoutMs, settings }).catch((error: unknown) =>
+      silenceOf(address, error),
+    );
+    if ('id' in found && found.id === id) return [found];
+    silences.push('id' in found ? { address, reason: 'another node uses its address' } : found);
+    return [];
   };
   const views: NodeView[] = [];
   const askAll = async (nodes: readonly ClusterNode[]): Promise<Topology> => {
     for (let at = 0; at < nodes.length; at += nodesAtOnce)
       views.push(...(await Promise.all(nodes.slice(at, at + nodesAtOnce).map(ask))).flat());
-    const silenced = before.nodes.map((node) => ({
-      ...node,
-      silence: node.silence ?? 'it no longer answers',
-    }));
-    return withViews({ ...before, nodes: silenced }, views);
+    return { ...before, ...mergeViews(before.seed, views, silences) };
   };
   const known = await askAll(before.nodes.filter(hasAddress));
   const joined = known.nodes.filter((node) => hasAddress(node) && nodeById(before, node.id) === undefined);

@@ -23,6 +23,8 @@ export interface OperationOptions extends SafetyOptions {
   readonly random?: Random;
   /** Aborted: finish work in progress and leave the rest. */
   readonly signal?: AbortSignal;
+  /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
+  readonly allowDataLoss?: boolean | undefined;
   /** Stop after the plan. */
   readonly dryRun?: boolean;
   /** Called with the plan before any change; without it the plan is approved. */

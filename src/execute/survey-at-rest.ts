@@ -3,19 +3,33 @@
  * although nothing is wrong. In this case the survey is repeated.
  */
 import { isPropagating } from '../cluster/disagreement.ts';
-import type { Topology } from '../cluster/topology.ts';
+import { findSides } from '../cluster/sides.ts';
+import { mastersOf, type Topology } from '../cluster/topology.ts';
 import { type Clock, delay } from '../core/clock.ts';
 
 /** A node sends every other a packet within half its node timeout, 15 s by default. */
 const patienceMs = 10_000;
 const pauseMs = 100;
 
-/** Returns the first survey in which the views agree, or the last one on timeout. */
-export async function whenSettled(look: () => Promise<Topology>, clock: Clock): Promise<Topology> {
+/**
+ * Returns the first survey in which the views agree and no master is loading, or the last one on timeout. `loadingMs`:
+ * how long to wait for such a master.
+ */
+export async function whenSettled(
+  look: () => Promise<Topology>,
+  clock: Clock,
+  loadingMs = 60_000,
+): Promise<Topology> {
   const startMs = clock.monotonicMs();
   for (;;) {
     const topology = await look();
-    if (!isPropagating(topology) || clock.monotonicMs() - startMs > patienceMs) return topology;
+    const waitedMs = clock.monotonicMs() - startMs;
+    const isLoading =
+      waitedMs < loadingMs && mastersOf(topology).some(({ refusal }) => refusal === 'loading');
+    // Nothing propagates between masters that are apart.
+    const willAgree =
+      waitedMs <= patienceMs && isPropagating(topology) && findSides(topology).partitions.length === 1;
+    if (!isLoading && !willAgree) return topology;
     await delay(clock, pauseMs);
   }
 }

@@ -1,11 +1,14 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
+
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { knownAddresses, mergeViews } from '../cluster/merge.ts';
+import { Discovery } from '../cluster/discovery.ts';
+import { mergeViews } from '../cluster/merge.ts';
+import { isAlone } from '../cluster/node-state.ts';
 import {
-  distinctViews,
   hasAddress,
   type NodeView,
+  type Replication,
   type Silence,
   type Topology,
 } from '../cluster/topology.ts';
@@ -27,12 +30,22 @@ import {
 import { ownLineOf } from './cluster-nodes.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 import { askMigrations, migrationQuestions, readMigrations } from './survey-migrations.ts';
+import {
+  loadedPercentIn,
+  NodeRefuses,
+  notClustered,
+  refusalIn,
+  silenceOf,
+  withKeysBySlot,
+} from './survey-outage.ts';
 
 export interface SurveyOptions {
   /** Also query the settings that should be the same on all nodes. */
   readonly settings?: boolean;
   /** Also query atomic slot migrations, if the seed's version supports them. */
   readonly migrations?: boolean;
+  /** Report nodes other than the seed that refuse the login, instead of throwing. */
+  readonly reportDenied?: boolean;
   /** Reply timeout of a node; by default that of the pool. */
   readonly timeoutMs?: number;
 }
@@ -66,12 +79,14 @@ interface AskOptions extends Omit<SurveyOptions, 'migrations'> {
 const questions: readonly Command[] = [
   ['CLUSTER', 'NODES'],
   ['CLUSTER', 'INFO'],
+  ['INFO', 'server'],
   ['INFO', 'replication'],
   ['INFO', 'keyspace'],
-  ['INFO', 'server'],
+  ['INFO', 'persistence'],
 ];
 
-const allInfo: Command = ['INFO'];
+/** The default sections of INFO include those above. */
+const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['INFO']];
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
 const surveyTimeoutMs = 5000;
@@ -88,33 +103,15 @@ export async function survey(
   const { migrations = false, ...others } = options;
   const forSeed = { timeoutMs: surveyTimeoutMs, parser: new NodesParser(), ...others };
   const first = await askFirst(pool, seeds, forSeed);
-  const seed = first.address;
   const migrationsOf = migrations ? migrationVersion(first) : undefined;
   const bounded: AskOptions = { ...forSeed, migrationsOf };
   // The seed's version is known only now, so query its migrations while the others answer.
-  const ofSeed = askMigrations(pool.at(seed), migrationsOf).catch(() => undefined);
-  const views: NodeView[] = [first];
-  const silences: Silence[] = [];
-  const asked = new Set<string>(views.map(({ id }) => id));
-  for (;;) {
-    // Nodes that only others know are found in a further round.
-    const next = [...knownAddresses(views)].filter(([id]) => !asked.has(id));
-    if (next.length === 0) {
-      views.push(...(await askBySeeds(pool, seeds, views, bounded)));
-      return mergeViews(seed, [{ ...first, migrations: await ofSeed }, ...views.slice(1)], silences);
-    }
-    for (const [id] of next) asked.add(id);
-    const answers = await askAll(
-      pool,
-      next.map(([, address]) => address),
-      bounded,
-    );
-    for (const [index, answer] of answers.entries()) {
-      if ('reason' in answer) silences.push(answer);
-      else if (answer.id === next[index]?.[0]) views.push(answer);
-      else silences.push({ address: answer.address, reason: 'another node uses its address' });
-    }
-  }
+  const ofSeed = askMigrations(pool.at(first.address), migrationsOf).catch(() => undefined);
+  const found = new Discovery(first, seeds);
+  // Nodes that only others know are found in a further round.
+  for (let next = found.unasked(); next.length > 0; next = found.unasked())
+    found.add(await askAll(pool, next, bounded));
+  return withKeysBySlot(pool, found.topology({ ...first, migrations: await ofSeed }));
 }
 
 /** Surveys the cluster after a change during which nodes may have failed. Throws a TribError if none answers. */
@@ -140,42 +137,27 @@ export async function surveySeed(pool: ClientPool, seeds: readonly Address[]): P
   return mergeViews(first.address, [first]);
 }
 
-/**
- * Queries the other seeds, and returns views of nodes that were not reached at their announced addresses, such as
- * behind NAT, or that the others list without an address, because another cluster has taken it.
- */
-async function askBySeeds(
-  pool: ClientPool,
-  seeds: readonly Address[],
-  views: readonly NodeView[],
-  options: AskOptions,
-): Promise<NodeView[]> {
-  const asked = new Set(views.map(({ address }) => formatAddress(address)));
-  const others = seeds.flatMap(({ host, port }) =>
-    asked.has(formatAddress({ host, port })) ? [] : [{ host, port }],
-  );
-  if (others.length === 0) return [];
-  const known = new Set(distinctViews(views).flatMap(({ lines }) => lines.map(({ id }) => id)));
-  for (const { id } of views) known.delete(id);
-  if (known.size === 0) return [];
-  const answers = await askAll(pool, others, options);
-  return answers.flatMap((answer) => ('id' in answer && known.delete(answer.id) ? [answer] : []));
-}
-
 async function askFirst(pool: ClientPool, seeds: readonly Address[], options: AskOptions): Promise<NodeView> {
   const failures: string[] = [];
-  for (const [index, { host, port }] of seeds.entries()) {
+  let lone: NodeView | undefined;
+  for (const { host, port } of seeds) {
     try {
       // Drop other fields of the seed: as typed, it may contain a password.
-      return await askNode(pool, { host, port }, options);
+      const view = await askNode(pool, { host, port }, options);
+      // A node that was reset knows nothing of the cluster; a later seed may.
+      if (!isAlone({ view })) return view;
+      lone ??= view;
     } catch (error) {
       // Errors of a single seed, and of one that answers unexpectedly, are reported unchanged.
       const isTemporary =
-        error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout');
-      if (!isTemporary || (seeds.length === 1 && index === 0)) throw error;
-      failures.push(error.message);
+        error instanceof ConnectionLost ||
+        (error instanceof TribError && error.code === 'timeout') ||
+        (error instanceof NodeRefuses && error.refusal !== 'not-clustered');
+      if (lone === undefined && (!isTemporary || seeds.length === 1)) throw error;
+      failures.push(messageOf(error));
     }
   }
+  if (lone !== undefined) return lone;
   throw new TribError('connect', `No node answers. ${failures.join(' ')}`, {
     hint: 'Check that the nodes are running, and that the ports are their client ports.',
   });
@@ -207,8 +189,9 @@ async function askAll(
   const askNext = async (): Promise<void> => {
     for (const [index, address] of left) {
       answers[index] = await askNode(pool, address, options).catch((error: unknown) => {
-        if (error instanceof TribError && error.code === 'auth') throw error;
-        return { address, reason: messageOf(error) };
+        const silence = silenceOf(address, error);
+        if (silence.refusal === 'denied' && options.reportDenied !== true) throw error;
+        return silence;
       });
     }
   };
@@ -241,26 +224,25 @@ export async function askNode(
   { settings = false, timeoutMs, migrationsOf, parser = new NodesParser() }: AskOptions = {},
 ): Promise<NodeView> {
   const forMigrations = migrationQuestions(migrationsOf);
-  const asked = [...questions, ...forMigrations, ...(settings ? [allInfo, ...settingsQuestions] : [])];
+  const basics = settings ? questionsWithSettings : questions;
+  const asked = [...basics, ...forMigrations, ...(settings ? settingsQuestions : [])];
   const bound = timeoutMs === undefined ? {} : { timeoutMs };
   const answers = await pool.at(address).pipeline(asked, { repeatable: true, ...bound });
-  const replies = answers.slice(0, questions.length);
-  const ofSettings = answers.slice(questions.length + forMigrations.length);
-  if (replies[0] instanceof ReplyError && isSentinelInfo(parseInfo(String(replies[4]))))
-    throw new IsSentinel(address);
-  const [nodes = noBytes, ...infos] = replies.map((reply, index) =>
-    bytesOf(address, questions[index] as Command, reply),
+  const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
+  if (answers[0] instanceof ReplyError) {
+    if (isSentinelInfo(info)) throw new IsSentinel(address);
+    if (isNoClusterNode(answers[0].message)) throw await notClustered(pool, address);
+  }
+  const [nodes = noBytes, cluster] = basics.map((command, index) =>
+    bytesOf(address, command, answers[index], info),
   );
-  const [cluster = '', replication = '', keyspace = '', server = ''] = infos.map(String);
   const { lines, kind } = parser.parse(nodes);
   const own = ownLineOf(lines);
   if (own === undefined) {
     throw new TribError('failed', `${formatAddress(address)} does not list itself in CLUSTER NODES.`);
   }
-  const clusterInfo = parseInfo(cluster);
-  const replicationInfo = parseInfo(replication);
-  const serverInfo = parseInfo(server);
-  const linkStatus = replicationInfo.get('master_link_status');
+  const clusterInfo = parseInfo(String(cluster));
+  const linkStatus = info.get('master_link_status');
   return {
     id: own.id,
     address,
@@ -268,27 +250,22 @@ export async function askNode(
     kind,
     state: clusterInfo.get('cluster_state') === 'ok' ? 'ok' : 'fail',
     currentEpoch: infoNumber(clusterInfo, 'cluster_current_epoch') ?? 0,
-    keyCount: infoKeyCount(parseInfo(keyspace)),
+    keyCount: infoKeyCount(info),
+    loadedPercent: loadedPercentIn(info),
+    uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
     masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
-    replication: {
-      offset: infoNumber(
-        replicationInfo,
-        linkStatus === undefined ? 'master_repl_offset' : 'slave_repl_offset',
-      ),
-      syncing: replicationInfo.get('master_sync_in_progress') === '1',
-      silentSeconds: infoNumber(replicationInfo, 'master_last_io_seconds_ago'),
-    },
-    version: versionText(serverInfo),
-    brand: versionOf(serverInfo).brand,
-    runId: serverInfo.get('run_id'),
-    ...(isBundledNode(serverInfo) && { isBundled: true as const }),
-    zone: serverInfo.get('availability_zone') ?? '',
-    settings: settings ? settingsOf(ofSettings.slice(1)) : undefined,
-    info: settings ? infoOf(ofSettings[0]) : undefined,
+    replication: replicationIn(info),
+    version: versionText(info),
+    brand: versionOf(info).brand,
+    runId: info.get('run_id'),
+    ...(isBundledNode(info) && { isBundled: true as const }),
+    zone: info.get('availability_zone') ?? '',
+    settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length)) : undefined,
+    info: settings ? info : undefined,
     migrations:
       forMigrations.length === 0 || migrationsOf === undefined
         ? undefined
-        : await readMigrations(pool.at(address), migrationsOf, answers[questions.length]),
+        : await readMigrations(pool.at(address), migrationsOf, answers[basics.length]),
   };
 }
 
@@ -297,24 +274,35 @@ function migrationVersion(view: NodeView): ServerVersion {
   return view.isBundled ? { brand: 'valkey', major: 9, minor: 0 } : versionFrom(view);
 }
 
-function infoOf(reply: Reply | undefined): InfoFields | undefined {
-  return Buffer.isBuffer(reply) ? parseInfo(reply.toString()) : undefined;
+function replicationIn(info: InfoFields): Replication {
+  const [host, port] = [info.get('master_host'), infoNumber(info, 'master_port')];
+  const formerId = info.get('master_replid2');
+  // The first byte that is not part of the former history, or -1.
+  const fork = infoNumber(info, 'second_repl_offset') ?? -1;
+  return {
+    offset: infoNumber(info, info.has('master_link_status') ? 'slave_repl_offset' : 'master_repl_offset'),
+    syncing: info.get('master_sync_in_progress') === '1',
+    silentSeconds: infoNumber(info, 'master_last_io_seconds_ago'),
+    id: info.get('master_replid'),
+    former: formerId === undefined || fork < 0 ? undefined : { id: formerId, offset: fork - 1 },
+    source: host === undefined || port === undefined ? undefined : { host, port },
+    downSeconds: linkDownSeconds(info),
+  };
+}
+
+/** For a link that was never up, servers before 6.2 count from 1970. */
+function linkDownSeconds(info: InfoFields): number | undefined {
+  const seconds = infoNumber(info, 'master_link_down_since_seconds');
+  return seconds !== undefined && seconds > 1e9 ? -1 : seconds;
 }
 
 const noBytes = Buffer.alloc(0);
 
-function bytesOf(address: Address, command: Command, reply: Reply): Buffer {
-  if (reply instanceof ReplyError) {
-    if (isNoClusterNode(reply.message)) {
-      throw new TribError(
-        'failed',
-        `[ERR] Node ${formatAddress(address)} is not configured as a cluster node.`,
-        {
-          hint: 'Restart it with --cluster-enabled yes.',
-        },
-      );
-    }
-    throw refusal(address, command, reply);
-  }
-  return Buffer.isBuffer(reply) ? reply : noBytes;
+function bytesOf(address: Address, command: Command, reply: Reply | undefined, info: InfoFields): Buffer {
+  if (!(reply instanceof ReplyError)) return Buffer.isBuffer(reply) ? reply : noBytes;
+  const error = refusal(address, command, reply);
+  const state = refusalIn(reply.message);
+  if (state === undefined) throw error;
+  const hint = 'The node is running. Try again later, or name another node of the cluster.';
+  throw new NodeRefuses(state, error.message, { hint, loadedPercent: loadedPercentIn(info) });
 }

@@ -1,4 +1,5 @@
 /** Compares the cluster for which a plan was approved with the cluster just before its first step. Pure. */
+import { describeState } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { whyStale } from './assess.ts';
@@ -21,6 +22,7 @@ export function changesBetween(before: Topology, now: Topology): string[] {
 
 function changeOf(old: ClusterNode | undefined, node: ClusterNode, now: Topology): string | undefined {
   if (old === undefined) return 'has joined the cluster';
+  if (node.refusal !== undefined && node.refusal !== old.refusal) return describeState(now, node);
   if (node.view === undefined) return old.view === undefined ? undefined : 'no longer answers';
   if (old.view === undefined) return 'answers again';
   if (old.view.runId !== node.view.runId) return 'was restarted';
@@ -57,7 +59,9 @@ function changedSources(plan: Plan, before: Topology, now: Topology): string[] {
 }
 
 function takesByForce(step: Step): boolean {
-  return step.kind === 'take-slots' || (step.kind === 'failover' && step.way !== 'manual');
+  return (
+    step.kind === 'take-slots' || step.kind === 'adopt' || (step.kind === 'failover' && step.way !== 'manual')
+  );
 }
 
 /** Masters that have returned or were elected may serve slots that the plan considers abandoned. */

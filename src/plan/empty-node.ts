@@ -3,8 +3,21 @@ import { badMixtureOf } from '../cluster/mixture.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 
+/** Like `refuseUsed`, for the nodes of a new cluster. */
+export function refuseAnyUsed(nodes: readonly ClusterNode[]): void {
+  const [first] = nodes;
+  const areFormed =
+    nodes.some(({ slotCount }) => slotCount > 0) &&
+    nodes.every(({ view }) => view?.lines.length === nodes.length);
+  const hint =
+    first && areFormed
+      ? `These nodes already form a cluster. Nothing was changed. See: trib check ${nameOfNode(first)}`
+      : undefined;
+  for (const node of nodes) refuseUsed(node, hint);
+}
+
 /** Throws a TribError ("unsafe") that says what the node contains. */
-export function refuseUsed(node: ClusterNode): void {
+export function refuseUsed(node: ClusterNode, hint?: string): void {
   const others = (node.view?.lines.length ?? 1) - 1;
   const keys = node.view?.keyCount ?? 0;
   const reasons: string[] = [];
@@ -13,7 +26,11 @@ export function refuseUsed(node: ClusterNode): void {
   if (keys > 0) reasons.push(`contains ${keys} key${keys === 1 ? '' : 's'}`);
   if (reasons.length === 0) return;
   throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is not empty: it ${reasons.join(' and ')}.`, {
-    hint: 'Use another node, or run FLUSHALL and CLUSTER RESET on this one if its data is not needed.',
+    hint:
+      hint ??
+      (others > 0 || node.slotCount > 0
+        ? `It is part of a cluster already. Use another node, or see that cluster: trib check ${nameOfNode(node)}`
+        : 'Use another node, or run FLUSHALL on this one if its data is not needed.'),
   });
 }
 

@@ -86,6 +86,8 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
   return findProblems(topology).filter(({ kind, severity, nodes }) => {
     if (severity !== 'error') return false;
     switch (kind) {
+      case 'master-unavailable':
+        return there(nodes[0] ?? '');
       case 'unreachable':
       case 'failing':
         return nodes.some(there);
@@ -98,6 +100,9 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
       case 'incompatible-servers':
       case 'refuses-writes':
         return false;
+      // Only the nodes that it cuts off matter, and each has a finding.
+      case 'partition':
+        return false;
       default:
         return true;
     }
@@ -106,8 +111,8 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
 
 /** All messages, followed by the remedies. */
 function messagesOf(findings: readonly Finding[]): string[] {
-  const cures = new Set(findings.flatMap(({ cure }) => cure ?? []));
-  return [...findings.map(({ message }) => message), ...cures];
+  const remedies = new Set(findings.flatMap(({ cure }) => cure ?? []));
+  return [...findings.map(({ message }) => message), ...remedies];
 }
 
 function refuse(doing: string, reasons: readonly string[]): void {

@@ -1,6 +1,7 @@
 /** Lists all kinds of steps. */
 
 import { activateMastersKind } from './activate-masters/plan.ts';
+import { adoptKind } from './adopt/plan.ts';
 import { assignSlotsKind } from './assign-slots/plan.ts';
 import { cancelMigrationKind } from './cancel-migration/plan.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims/plan.ts';
@@ -32,6 +33,7 @@ const stepKinds = {
   'assign-slots': assignSlotsKind,
   'activate-masters': activateMastersKind,
   'set-config-epoch': setConfigEpochKind,
+  adopt: adoptKind,
   meet: meetKind,
   'wait-joined': waitJoinedKind,
   replicate: replicateKind,

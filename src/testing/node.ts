@@ -45,6 +45,13 @@ export interface ClusterReport {
   readonly offset: number;
 }
 
+export interface RestartOptions {
+  /** False: start without the keys. */
+  readonly data?: boolean;
+  /** False: start without nodes.conf, as a new node that knows no other. */
+  readonly nodesConf?: boolean;
+}
+
 const migrateTimeoutMs = 5000;
 
 /** The password of the default user in the directives of a node, which trib's own connections need. */
@@ -108,8 +115,8 @@ export abstract class TestNode {
   /** Ends the node as `kill -9` does. Its data stays for `restart`. */
   abstract kill(): Promise<void>;
 
-  /** Restarts the node at the same address. `data`: false to start without its keys. */
-  abstract restart(options?: { readonly data?: boolean }): Promise<void>;
+  /** Restarts the node at the same address. */
+  abstract restart(options?: RestartOptions): Promise<void>;
 
   /** Pauses the node like SIGSTOP: its connections stay open, and it does not reply until `resume`. */
   abstract pause(): void;

@@ -214,16 +214,11 @@ describe('Unreachable masters', () => {
     expect(promoted.steps.map(describeStep)[0]).toBe(
       'promote 127.0.0.1:7006 to replace its master 127.0.0.1:7003 (takeover)',
     );
-    for (const plan of [
-      planFix(silent(threeMasters, 3), factsOf(), wanted),
-      planFix(silent(threeAndThree, 3), factsOf(), { ...wanted, withoutReplicas: true }),
-    ]) {
-      const given = plan.steps.flatMap((step) => (step.kind === 'take-slots' ? step.slots : []));
-      expect(given).toEqual([
-        { first: 10923, last: 13653 },
-        { first: 13654, last: 16383 },
-      ]);
-    }
+    const { steps } = planFix(silent(threeMasters, 3), factsOf(), wanted);
+    expect(steps.flatMap((step) => (step.kind === 'take-slots' ? step.slots : []))).toEqual([
+      { first: 10923, last: 13653 },
+      { first: 13654, last: 16383 },
+    ]);
   });
 
   it('A slot stays on its source, with all keys, if the target cannot read them', () => {

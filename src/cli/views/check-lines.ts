@@ -2,13 +2,18 @@
  * Lines of a check: first those of redis-cli, word for word, then other findings. Source: redis-cli.c
  * clusterManagerCheckCluster.
  */
+
 import type { Finding, FindingKind, Severity } from '../../cluster/health.ts';
+import { describeRemedy } from '../../cluster/remedy.ts';
 import { inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
+import type { Session } from '../session.ts';
 import type { Colour, Paint } from '../style.ts';
+import { rootFindings } from './advice.ts';
 import { nodeLines } from './node-lines.ts';
+import { withAccess } from './terminal/text.ts';
 
 const label: Readonly<Record<Severity, { readonly word: string; readonly colour: Colour }>> = {
   error: { word: '[ERR]', colour: 'red' },
@@ -43,6 +48,25 @@ export function checkLines(
       .filter(({ kind }) => !shownElsewhere.includes(kind))
       .map(({ severity, message }) => paint(label[severity].colour, `${label[severity].word} ${message}`)),
   ];
+}
+
+/** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */
+export function remedyLines(
+  findings: readonly Finding[],
+  session: Pick<Session, 'paint' | 'accessWords'>,
+): string[] {
+  const lines = rootFindings(findings)
+    .filter(
+      ({ kind, severity, cure }) => cure !== undefined && (severity !== 'note' || kind === 'not-in-cluster'),
+    )
+    .flatMap(({ message, remedies = [] }) => [
+      message,
+      ...remedies.flatMap(({ command, ...remedy }) => [
+        `  - ${describeRemedy(remedy)}`,
+        ...(command === undefined ? [] : [`      ${withAccess(command, session)}`]),
+      ]),
+    ]);
+  return lines.length === 0 ? [] : [session.paint('bold', '>>> What to do, in this order'), ...lines];
 }
 
 function openSlotLines(topology: Topology, paint: Paint): string[] {

@@ -1,12 +1,14 @@
 /** Converts nodes and events to the stable data format of --json and --events. */
+
 import { migrationsIn } from '../../cluster/migrations.ts';
+import { stateOf } from '../../cluster/node-state.ts';
 import { type ClusterNode, countSlots, inOrder, type Topology } from '../../cluster/topology.ts';
 import { systemClock } from '../../core/clock.ts';
 import { EVENTS_VERSION, type TribEvent } from '../../execute/events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { groupData } from './group/data.ts';
 
-export function nodeData(node: ClusterNode): Record<string, unknown> {
+function nodeData(node: ClusterNode, topology: Topology): Record<string, unknown> {
   return {
     id: node.id,
     host: node.address.host,
@@ -21,6 +23,8 @@ export function nodeData(node: ClusterNode): Record<string, unknown> {
     flags: node.flags,
     configEpoch: node.configEpoch,
     reachable: node.view !== undefined,
+    state: stateOf(topology, node),
+    ...(node.loadedPercent === undefined ? {} : { loadedPercent: node.loadedPercent }),
     ...(node.silence === undefined ? {} : { reason: node.silence }),
     suspectedBy: node.suspectedBy,
     keys: node.view?.keyCount ?? null,
@@ -32,7 +36,7 @@ export function nodeData(node: ClusterNode): Record<string, unknown> {
 
 /** The queried node first, then the others by address. */
 export function topologyData(topology: Topology): Record<string, unknown>[] {
-  return inOrder(topology).map(nodeData);
+  return inOrder(topology).map((node) => nodeData(node, topology));
 }
 
 /** The nodes, and the running slot migrations if the servers support them. */

@@ -1,9 +1,12 @@
 /** Prints the lines of redis-trib and redis-cli, for pipes and scripts. */
+
+import type { Finding } from '../../cluster/health.ts';
+import { describeImpact } from '../../cluster/impact.ts';
 import type { Finished, TribEvent } from '../../execute/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
-import { checkLines } from './check-lines.ts';
+import { checkLines, remedyLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
 import { clusterInfoLines } from './node-lines.ts';
 import { linesOf, type UsualLines, usualLines } from './operation-lines.ts';
@@ -24,6 +27,7 @@ export class HumanView implements View {
   #lineIsOpen = false;
   #waitsForJoin = false;
   #refusesClients = false;
+  #findings: readonly Finding[] = [];
   #lastRetry = '';
   #plan: Plan | undefined;
   /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
@@ -83,7 +87,14 @@ export class HumanView implements View {
       case 'keys-settled':
         this.#success = this.#lines.event(event, this.#session);
         break;
+      case 'slots-moving':
+        // A move in progress needs no remedy.
+        this.#findings = this.#findings.filter(({ kind }) => kind !== 'open-slots');
+        this.#print(...this.#lines.event(event, this.#session));
+        break;
       case 'finished':
+        if (this.#operation === 'check' || (this.#operation === 'fix' && event.outcome === 'done'))
+          this.#print(...remedyLines(this.#findings, this.#session));
         this.#finished(event);
         break;
       default:
@@ -118,7 +129,14 @@ export class HumanView implements View {
     const { paint } = this.#session;
     // `trib up` prints its own summary.
     if (this.#operation === 'up') return;
-    if (this.#operation === 'check') this.#print(...clusterInfoLines(topology, paint));
+    if (this.#operation === 'check') {
+      const impact = describeImpact(topology);
+      this.#print(
+        ...(impact === undefined ? [] : [paint('red', impact)]),
+        ...clusterInfoLines(topology, paint),
+      );
+    }
+    this.#findings = findings;
     this.#print(...checkLines(topology, findings, paint, !this.#lines.checksQuietly));
     this.#refusesClients = findings.some(({ kind }) => kind === 'not-serving');
   }

@@ -1,5 +1,6 @@
 /** Prints --json: collects the events into one document. docs/output.md lists its fields. */
 
+import { describeImpact } from '../../cluster/impact.ts';
 import type { Finished, TribEvent } from '../../execute/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -29,6 +30,7 @@ export class JsonView implements View {
         Object.assign(this.#document, clusterData(event.topology));
         break;
       case 'checked':
+        this.#document['impact'] = describeImpact(event.topology);
         Object.assign(this.#document, clusterData(event.topology));
         this.#document['findings'] = event.findings;
         break;

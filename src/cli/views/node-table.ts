@@ -47,6 +47,7 @@ function ranges({ slots }: ClusterNode): string {
 
 /** One word or two. */
 export function stateOf(node: ClusterNode): string {
+  if (node.refusal !== undefined) return node.refusal;
   if (node.silence !== undefined) return 'unreachable';
   if (node.suspectedBy.length > 0) return 'failing';
   if (node.migrating.length + node.importing.length > 0) return 'open slots';

@@ -57,6 +57,16 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
     case 'copy-libraries':
     case 'load-functions':
       return on(nodes, 'function|load');
+    case 'adopt':
+      return on(
+        [step.node],
+        setSlot,
+        'cluster|failover',
+        'cluster|meet',
+        'cluster|addslots',
+        'cluster|delslots',
+        'cluster|bumpepoch',
+      );
     case 'take-slots':
       return [
         ...on(nodes, setSlot),

@@ -1,8 +1,10 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
+
 import { TribError } from '../../core/errors.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
+import { bestCopyRule } from './best-copy.ts';
 import type { Facts, Rule } from './facts.ts';
 import { largeKeysRule } from './large-keys.ts';
 import { readableRule } from './readable.ts';
@@ -13,6 +15,7 @@ import { replicasRule, writesRule } from './serving.ts';
 const rules: readonly Rule[] = [
   rightsRule,
   readableRule,
+  bestCopyRule,
   roomRule,
   writesRule,
   largeKeysRule,

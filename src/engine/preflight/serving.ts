@@ -1,5 +1,7 @@
 /** Checks that nodes which receive keys accept writes, and notes those whose keys no replica will have. Pure. */
+
 import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
+import { describeRemedy } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
@@ -49,10 +51,10 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
   const refusals = writeRefusalsOf(info, settings ?? new Map(), address, formatAddress(plan.seed))
     .filter(({ code }) => !ignored.includes(code))
     .map(
-      ({ reason, cure }): Objection => ({
+      ({ reason, remedy }): Objection => ({
         outcome: 'refused',
         message: `${name} refuses writes: ${reason}.`,
-        remedy: cure,
+        remedy: describeRemedy(remedy),
       }),
     );
   const dependsOnSettings =

@@ -115,7 +115,11 @@ class Watcher {
 
   async survey(): Promise<void> {
     this.#surveyedMs = this.#clock.monotonicMs();
-    const topology = await survey(this.#pool, this.#knownSeeds(), { settings: true, timeoutMs: answerMs });
+    const topology = await survey(this.#pool, this.#knownSeeds(), {
+      settings: true,
+      reportDenied: true,
+      timeoutMs: answerMs,
+    });
     const findings = findProblems(topology);
     const isFirst = this.#topology === undefined;
     const before = this.#doubtful;

@@ -31,7 +31,7 @@ export function check(options: CheckOptions): AsyncGenerator<TribEvent, void> {
 }
 
 /** What a check needs beside the roles and slots of the nodes. */
-export const checkedParts: SurveyOptions = { settings: true, migrations: true };
+export const checkedParts: SurveyOptions = { settings: true, migrations: true, reportDenied: true };
 
 /** Reports the problems of a cluster that was surveyed with `checkedParts`. The check began at `startMs`. */
 export async function* checkTopology(
@@ -43,7 +43,7 @@ export async function* checkTopology(
   const found = findProblems(topology);
   // While slots move, nodes that are queried a moment apart seem to disagree.
   const findings = found.some((finding) => mayPass(finding) && !isAboutSilent(finding, topology))
-    ? confirmed(found, findProblems(await survey(pool, options.seeds)))
+    ? confirmed(found, findProblems(await survey(pool, options.seeds, { reportDenied: true })))
     : found;
   yield { type: 'checked', topology, findings };
   const moves = await movingSlots({ pool, clock }, topology);
@@ -63,7 +63,12 @@ export async function* checkTopology(
 }
 
 function mayPass({ kind }: Finding): boolean {
-  return kind === 'uncovered-slots' || kind === 'multiple-owners' || kind === 'disagreement';
+  return (
+    kind === 'uncovered-slots' ||
+    kind === 'multiple-owners' ||
+    kind === 'disagreement' ||
+    kind === 'stranded-keys'
+  );
 }
 
 /** True for a finding about a node that did not answer: asking again would take as long, and not change it. */
@@ -73,12 +78,18 @@ function isAboutSilent({ nodes }: Finding, topology: Topology): boolean {
 
 /** Drops findings about slots that the second survey does not confirm. */
 function confirmed(found: readonly Finding[], later: readonly Finding[]): Finding[] {
-  return found.filter((finding) => {
+  const lasting = found.filter((finding) => {
     if (!mayPass(finding)) return true;
     const slots = SlotSet.fromRanges(finding.slots);
     const again = later.filter(({ kind }) => kind === finding.kind).flatMap((other) => other.slots);
     return [...SlotSet.fromRanges(again)].some((slot) => slots.has(slot));
   });
+  // Views hide symptoms, so a finding whose cause has passed has to stand by itself.
+  return lasting.map(({ causedBy, ...finding }) =>
+    causedBy !== undefined && lasting.some(({ kind }) => kind === causedBy)
+      ? { ...finding, causedBy }
+      : finding,
+  );
 }
 
 /** Surveys a cluster, or a group of Sentinels, without checking it. */

@@ -12,7 +12,7 @@ import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { Weighted } from '../../plan/balance.ts';
-import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
+import { refuseAnyUsed, refuseMixture } from '../../plan/empty-node.ts';
 import { type CreatePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Activation } from '../../steps/activate-masters/plan.ts';
@@ -45,7 +45,7 @@ interface Cast {
 export function planCreate(topology: Topology, request: CreateRequest, random: Random): CreatePlan {
   const { nodes } = topology;
   refuseTooFew(nodes.length, request);
-  for (const node of nodes) refuseUsed(node);
+  refuseAnyUsed(nodes);
   const { masters, replicas, antiAffinity } = placeNodes(nodes, request.replicas, random);
   const cast = {
     masters: masters.map(({ node, slots }) => ({ node, slots: [slots] })),
@@ -62,7 +62,7 @@ export function planCreateAs(
   replicas: readonly ReplicaPlace<ClusterNode>[],
   request: CreateRequest,
 ): CreatePlan {
-  for (const node of topology.nodes) refuseUsed(node);
+  refuseAnyUsed(topology.nodes);
   refuseUselessWeights(masters);
   if (masters.length < fewestMasters && request.allowFewMasters !== true) throw tooFewMasters(masters.length);
   const slots = divideByWeight(masters.map(({ weight }) => weight));

@@ -1,14 +1,21 @@
 /** Plans the promotion of a replica. Pure. */
+
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { findSides, peersOf } from '../../cluster/sides.ts';
 import {
+  allAgreeAboutSlots,
   answeringNodes,
   type ClusterNode,
   nameOfNode,
   nodeById,
   replicasOf,
   type Topology,
+  viewsOf,
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo } from '../../plan/plan.ts';
+import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../steps/failover/plan.ts';
 
 export interface FailoverRequest {
@@ -27,8 +34,7 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
   if (master.slotCount === 0) {
     throw new TribError('unsafe', `${nameOfNode(master)} has no slots, so its replica cannot be promoted.`);
   }
-  if (way === 'manual') refuseWithoutMaster(replica, master);
-  const reachable = answeringNodes(topology);
+  if (way === 'manual') refuseWithoutMaster(topology, replica, master);
   return {
     version: PLAN_VERSION,
     operation: 'failover',
@@ -36,9 +42,25 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
     options: defaultMoveOptions,
     steps: [
       { kind: 'failover', replica: refTo(replica), master: refTo(master), way },
-      { kind: 'wait-agreement', nodes: reachable.map(refTo), roles: true },
+      ...waitingSteps(topology, replica, master),
     ],
   };
+}
+
+/** Nodes that are cut off, or disagree for another reason, would never agree. A node ignores claims to slots that it imports. */
+function waitingSteps(topology: Topology, replica: ClusterNode, master: ClusterNode): Step[] {
+  const nodes = answeringNodes(topology);
+  const { partitions, hasForgotten } = findSides(topology);
+  const canAgree =
+    partitions.length === 1 &&
+    !hasForgotten &&
+    allAgreeAboutSlots(viewsOf(topology)) &&
+    nodes.every((node) => node.importing.length === 0 && (isUp(node) || node.role === 'replica'));
+  if (canAgree) return [{ kind: 'wait-agreement', nodes: nodes.map(refTo), roles: true }];
+  const peers = peersOf(topology, replica).map(refTo);
+  return peers.length === 0
+    ? []
+    : [{ kind: 'announce-slots', owner: refTo(replica), slots: master.slots, nodes: peers }];
 }
 
 function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
@@ -55,14 +77,14 @@ function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
 }
 
 /** In a manual failover both nodes cooperate, so that no write is lost. */
-function refuseWithoutMaster(replica: ClusterNode, master: ClusterNode): void {
+function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: ClusterNode): void {
   const hint =
     'To promote the replica without its master, add --force; to skip the vote of the other masters too, add --takeover. Writes that the replica has not received are lost.';
   if (master.view === undefined)
     throw new TribError(
       'unsafe',
       `${nameOfNode(master)} does not answer, so it cannot hand over its slots.`,
-      { hint },
+      { hint: `${hint}\n${explain(findProblems(topology))}` },
     );
   if (replica.view?.masterLinkUp === false) {
     throw new TribError(

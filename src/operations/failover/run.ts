@@ -21,7 +21,10 @@ export interface FailoverOptions extends SeededOptions {
  */
 export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const topology = await unlessSentinel(whenSettled(() => survey(tools.pool, options.seeds), tools.clock));
+    // A master that is loading may be the one to replace.
+    const topology = await unlessSentinel(
+      whenSettled(() => survey(tools.pool, options.seeds), tools.clock, 0),
+    );
     if (topology === undefined) {
       yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, tools, options);
       return;

@@ -2,14 +2,13 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { guardFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Fix extends TribCommand {
-  static override summary =
-    'Repair open, unassigned and conflicting slots; reconnect nodes at new addresses.';
+  static override summary = 'Repair slots, replace lost masters by their best copies, and reconnect nodes.';
   static override description =
-    'Examines every affected slot and the keys that masters hold for it, shows the repairs and carries them out. A half-moved slot is moved to its target, and clients can reach all its keys meanwhile.\n\nNo key is overwritten, and none is deleted unless another node has it. If two nodes hold different values for a key, the key is listed, its slot stays as it is, and the exit code is 1. With --replace, the value on the node that serves the slot wins.\n\nSlots that another trib, redis-cli, valkey-cli or a server is moving are left alone. While a master with slots is unreachable, the command refuses to run (exit code 5).\n\nIf all nodes were restarted at new addresses, list every new address: nodes are recognised by ID and reconnected.\n\nAfter an interrupted trib command, use trib resume instead: it also moves the slots that were not begun.';
+    'Examines every affected slot and the keys that masters hold for it, shows the repairs and carries them out. A half-moved slot is moved to its target, and clients can reach all its keys meanwhile.\n\nNo key is overwritten, and none is deleted unless another node has it. If two nodes hold different values for a key, the key is listed, its slot stays as it is, and the exit code is 1. With --replace, the value on the node that serves the slot wins.\n\nSlots that another trib, redis-cli, valkey-cli or a server is moving are left alone. While a master with slots is unreachable, the command refuses to run (exit code 5) without --fix-with-unreachable-masters. A master that is loading or busy is never replaced.\n\nIf all nodes were restarted at new addresses, list every new address: nodes are recognised by ID and reconnected. Also list a master that has lost its nodes.conf: it gets its slots back, with its keys.\n\nAfter an interrupted trib command, use trib resume instead: it also moves the slots that were not begun.';
   static override usage = 'fix HOST:PORT [HOST:PORT...]';
   static override examples = [
     '<%= config.bin %> fix 127.0.0.1:7000',
@@ -24,7 +23,7 @@ export class Fix extends TribCommand {
     }),
     'fix-with-unreachable-masters': boolean({
       summary:
-        'Replace unreachable masters: promote a replica or, if there is none, assign the slots to other masters without their keys.',
+        'Replace unreachable masters: promote the best replica or, if no copy is left, assign the slots to other masters without their keys.',
     }),
     'fix-moving-slots': boolean({
       summary: 'Also repair slots that another trib, another tool or a server is moving right now.',
@@ -39,7 +38,7 @@ export class Fix extends TribCommand {
       helpGroup: 'MOVING',
     }),
     ...guardFlags,
-    ...planFlags,
+    ...dataLossFlags, ...planFlags,
   };
 
   override async run(): Promise<void> {

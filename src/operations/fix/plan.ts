@@ -5,8 +5,8 @@
  * slot changes its owner only when that cannot lose keys.
  */
 
+import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
-import { hasLostAddresses } from '../../cluster/separation.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { answeringNodes, type ClusterNode, type Topology } from '../../cluster/topology.ts';
 import { type MoveOptions, PLAN_VERSION, type Plan, refTo, type Step } from '../../plan/plan.ts';
@@ -14,8 +14,8 @@ import { shareOut } from '../../plan/share-out.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { cancelFailedMigrations } from '../../steps/cancel-migration/plan.ts';
 import { rollBackSteps } from '../../steps/roll-back/plan.ts';
+import { recoverySteps, refuseRecovery } from './plan-recovery.ts';
 import { judge, Picture, type Verdict } from './plan-slot.ts';
-import { promotionsIn, refuseUnreachable } from './plan-unreachable.ts';
 
 export interface FixRequest {
   /** Gather misplaced keys of slots that are otherwise in order, too. */
@@ -25,8 +25,6 @@ export interface FixRequest {
    * the keys.
    */
   readonly withUnreachable: boolean;
-  /** An earlier round showed that replicas cannot be promoted. */
-  readonly withoutReplicas?: boolean;
   /** Return half-moved slots to their owners instead of finishing their moves. */
   readonly rollBack?: boolean;
   readonly options: MoveOptions;
@@ -39,13 +37,12 @@ export interface FixRequest {
  * answer, unless `withUnreachable` is set and the other nodes cannot reach them either.
  */
 export function planFix(topology: Topology, facts: SlotFacts, request: FixRequest): Plan {
+  const recovery = planRecovery(topology);
+  refuseRecovery(topology, recovery, request.withUnreachable);
+  const recovering = recoverySteps(topology, recovery);
+  // Slots can be judged only when each shard has its master, and the nodes reach each other.
+  if (recovering.length > 0) return { ...planOf(topology, [], request), steps: recovering };
   const picture = new Picture(topology, facts);
-  refuseUnreachable(topology, request.withUnreachable);
-  // Reconnect first: nodes that do not reach each other cannot agree about slots or vote.
-  if (hasLostAddresses(topology)) return reconnectingPlan(topology, request);
-  const promotions = request.withoutReplicas === true ? [] : promotionsIn(topology);
-  // Their keys can be counted only after the promotion.
-  if (promotions.length > 0) return planOf(topology, promotions, request);
   const returns = request.rollBack === true ? rollBackSteps(topology, request.leave) : [];
   if (returns.length > 0) return planOf(topology, returns, request);
   const doubtful = slotsInDoubt(topology);
@@ -67,14 +64,6 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   const steps = [...cancels, ...onReplicas, ...stepsFor([...verdicts, ...early], emptied)];
   // The last change may not have propagated yet, above all to replicas, which accept no notification.
   return planOf(topology, steps, request, doubtful.size + cancels.length + onReplicas.length > 0);
-}
-
-function reconnectingPlan(topology: Topology, request: FixRequest): Plan {
-  const nodes = answeringNodes(topology).map(refTo);
-  const plan = planOf(topology, [{ kind: 'reconnect', nodes }], request);
-  // Nodes whose slots need repair refuse clients until the next round.
-  if (slotsInDoubt(topology).size > 0) return plan;
-  return { ...plan, steps: [...plan.steps, { kind: 'wait-serving', nodes }] };
 }
 
 function planOf(topology: Topology, steps: readonly Step[], { options }: FixRequest, waits = true): Plan {

@@ -3,18 +3,21 @@
  * keys with different values on two nodes, unless the operator chose which values to keep. Leaves slots alone that
  * are being moved.
  */
+
 import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
-import type { Topology } from '../../cluster/topology.ts';
-import { TribError } from '../../core/errors.ts';
+import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
+import { channel } from '../../execute/channel.ts';
 import type { Finished, TribEvent } from '../../execute/events.ts';
 import { findMovesByOthers, type MovesByOthers, noMoves } from '../../execute/jobs/moves-by-others.ts';
 import { KeysDiffer } from '../../execute/keys-differ.ts';
-import type { OperationOptions, SeededOptions, Tools } from '../../execute/options.ts';
+import { type OperationOptions, type SeededOptions, stepContext, type Tools } from '../../execute/options.ts';
 import { askUnreadable } from '../../execute/payload-readers.ts';
 import { askSlotFacts } from '../../execute/slot-facts.ts';
 import { survey } from '../../execute/survey.ts';
@@ -22,11 +25,14 @@ import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../.
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type FixRequest, planFix } from './plan.ts';
+import { recoverySteps } from './plan-recovery.ts';
+import { refuseEscalation } from './plan-scope.ts';
+import { untilRecovered } from './run-settle.ts';
 
 export interface FixOptions extends SeededOptions {
   /** Gather misplaced keys of all slots. */
   readonly searchOwners?: boolean;
-  /** Assign the slots of unreachable masters to others. */
+  /** Promote the replicas of unreachable masters, and give up shards of which no copy is left. */
   readonly withUnreachable?: boolean;
   /** Return half-moved slots to their owners instead of finishing their moves. */
   readonly rollBack?: boolean;
@@ -59,7 +65,8 @@ class Repair {
   readonly #options: FixOptions;
   /** Slots with differing keys, which stay unchanged. */
   readonly #left = new SlotSet();
-  #replicasFail = false;
+  /** The cluster as it was when the first plan was made. */
+  #approved: Topology | undefined;
   readonly #startMs: number;
   #slots = 0;
   #keys = 0;
@@ -82,10 +89,17 @@ class Repair {
         return;
       }
       before = steps;
+      if (this.#approved === undefined) yield* lossNotes(look.topology);
+      else refuseEscalation(plan, this.#approved, look.topology);
+      this.#approved ??= look.topology;
       const finished = yield* this.#carryOut(plan, look, round === 1);
       if (finished !== undefined && finished.outcome !== 'done') {
         yield { ...finished, ...this.#sums(), ok: finished.ok };
         return;
+      }
+      if (isRecovering(look.topology)) {
+        const context = stepContext(this.#tools, this.#options, plan);
+        yield* channel((emit) => untilRecovered(() => this.#survey(), { ...context, emit }));
       }
     }
   }
@@ -96,17 +110,24 @@ class Repair {
       withUnreachable: this.#options.withUnreachable ?? false,
       rollBack: this.#options.rollBack ?? false,
       options: this.#options.moveOptions ?? defaultMoveOptions,
-      withoutReplicas: this.#replicasFail,
       leave: new SlotSet([...this.#left, ...moving.slots]),
     };
   }
 
+  /** Asks the nodes of the first round too, which the others may have forgotten since. */
+  #survey(): Promise<Topology> {
+    const known = this.#approved?.nodes.filter(isUp).map(({ address }) => address) ?? [];
+    return survey(this.#tools.pool, [...this.#options.seeds, ...known], { migrations: true });
+  }
+
   async #look(): Promise<Look> {
-    const look = (): Promise<Topology> => survey(this.#tools.pool, this.#options.seeds, { migrations: true });
+    const look = (): Promise<Topology> => this.#survey();
     const { topology, moving } =
       this.#options.includeMoving === true
         ? { topology: await look(), moving: noMoves }
         : await findMovesByOthers(this.#tools, look);
+    if (isRecovering(topology))
+      return { topology, findings: findProblems(topology), facts: { keys: new Map() }, moving };
     const counted = await askSlotFacts(this.#tools.pool, topology, true);
     const unreadable = await askUnreadable(this.#tools.pool, topology, counted);
     return { topology, findings: findProblems(topology), facts: { ...counted, unreadable }, moving };
@@ -114,14 +135,14 @@ class Repair {
 
   /**
    * Returns undefined if differing keys ended the round; the next one skips their slots. Only the first plan is
-   * approved and saved: later ones complete it.
+   * approved and saved, and may discard keys: later ones complete it.
    */
   async *#carryOut(
     plan: Plan,
     { topology }: Look,
     first: boolean,
   ): AsyncGenerator<TribEvent, Finished | undefined> {
-    const { approve, savePlan, ...rest } = this.#options;
+    const { approve, savePlan, allowDataLoss, ...rest } = this.#options;
     const options: OperationOptions = first ? this.#options : rest;
     const events = runPlan(plan, topology, this.#tools, options);
     let began = false;
@@ -138,10 +159,6 @@ class Repair {
         yield value;
       }
     } catch (error) {
-      if (this.#givesUpReplicas(error, plan)) {
-        yield { type: 'note', severity: 'warning', message: error.message };
-        return undefined;
-      }
       if (!(error instanceof KeysDiffer)) throw error;
       for (const { slot, database, keys, nodes } of error.found) {
         this.#left.add(slot);
@@ -149,13 +166,6 @@ class Repair {
       }
       return undefined;
     }
-  }
-
-  /** After a failed promotion, the next round assigns the slots of the master to others. */
-  #givesUpReplicas(error: unknown, { steps }: Plan): error is TribError {
-    if (!(error instanceof TribError) || this.#replicasFail) return false;
-    this.#replicasFail = steps.some(({ kind }) => kind === 'failover');
-    return this.#replicasFail;
   }
 
   /** Reports what is left after the last round. */
@@ -179,14 +189,37 @@ class Repair {
   }
 
   /** With `withUnreachable`, unreachable nodes do not count as a failure. */
-  #isAccepted({ kind }: Finding): boolean {
-    return this.#options.withUnreachable === true && (kind === 'unreachable' || kind === 'failing');
+  #isAccepted({ kind, causedBy }: Finding): boolean {
+    return (
+      this.#options.withUnreachable === true &&
+      (kind === 'unreachable' ||
+        kind === 'failing' ||
+        (kind === 'unknown-node' && causedBy === 'unreachable'))
+    );
   }
 
   #sums(): Pick<Finished, 'slots' | 'keys' | 'tookMs'> {
     const tookMs = Math.round(this.#tools.clock.monotonicMs() - this.#startMs);
     return { slots: this.#slots, keys: this.#keys, tookMs };
   }
+}
+
+/** True while shards lack their masters, or nodes their links. */
+function isRecovering(topology: Topology): boolean {
+  const recovery = planRecovery(topology);
+  return (
+    recovery.outages.some(({ decision }) => decision.action === 'wait') ||
+    recoverySteps(topology, recovery).length > 0
+  );
+}
+
+/** Names the shards that the repair gives up, in this round or a later one. */
+function lossNotes(topology: Topology): TribEvent[] {
+  return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
+    if (decision.action !== 'give-up') return [];
+    const message = `No node that answers has the data of ${nameOfNode(decision.master)}. This repair gives up the keys of slots ${formatRanges(slots.ranges(), ',')}.`;
+    return [{ type: 'note', severity: 'warning', message }];
+  });
 }
 
 /**

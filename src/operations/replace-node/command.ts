@@ -1,7 +1,7 @@
 /** `trib replace-node`: replaces a node with a new one. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { evictionFlags, planFlags } from '../../cli/flags.ts';
+import { evictionFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
 
 export class ReplaceNode extends TribCommand {
   static override summary = 'Replace a node with a new, empty node.';
@@ -13,7 +13,7 @@ export class ReplaceNode extends TribCommand {
     '<%= config.bin %> replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes',
   ];
   static override strict = false;
-  static override flags = { ...evictionFlags, ...planFlags };
+  static override flags = { ...evictionFlags, ...dataLossFlags, ...planFlags };
 
   override async run(): Promise<void> {
     const { flags, raw } = await this.parse(ReplaceNode);

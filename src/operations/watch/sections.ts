@@ -1,9 +1,11 @@
 /** Draws the sections around the table of nodes: summary, slot map, moves, hot slots, problems and events. */
 
 import type { Colour } from '../../cli/style.ts';
+import { adviceOf, rootFindings } from '../../cli/views/advice.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
+import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, slotOwners } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Severity } from '../../core/severity.ts';
@@ -39,7 +41,7 @@ export function headLine(state: WatchState, width: number): Line {
   );
   const sum = (values: readonly (number | undefined)[]): number =>
     values.reduce<number>((total, value) => total + (value ?? 0), 0);
-  const errors = state.findings.filter(({ severity }) => severity === 'error').length;
+  const errors = rootFindings(state.findings).filter(({ severity }) => severity === 'error').length;
   const mark: Piece = errors === 0 ? ['green', 'ok'] : ['red', counted(errors, 'error')];
   const text = [
     '',
@@ -137,19 +139,31 @@ export function hotSlotLines({ hotSlots = [], topology }: WatchState, { signOf }
   ];
 }
 
-/** Wraps each problem to at most `mostLines` lines. */
-export function problemLines({ findings }: WatchState, width: number, mostLines: number): Line[] {
-  if (findings.length === 0) return [];
+/** Shows the causes, each error with its first remedy. Wraps each text to at most `mostLines` lines. */
+export function problemLines(
+  { findings, topology, group }: WatchState,
+  width: number,
+  mostLines: number,
+): Line[] {
+  const causes = rootFindings(findings);
+  if (causes.length === 0) return [];
+  const entry = (label: Piece, text: string): Line[] =>
+    wrap(text, width - labelWidth, mostLines).map((line, index) => [
+      index === 0 ? label : padEnd('', labelWidth),
+      line,
+    ]);
+  const impact = group === undefined ? describeImpact(topology) : undefined;
   return [
     title('problems'),
-    ...findings.flatMap(({ severity, message }) =>
-      wrap(message, width - labelWidth, mostLines).map(
-        (text, index): Line => [
-          [colourOfSeverity[severity], padEnd(index === 0 ? severity : '', labelWidth)],
-          text,
-        ],
-      ),
-    ),
+    ...(impact === undefined ? [] : entry(['red', padEnd('clients', labelWidth)], impact)),
+    ...causes.flatMap((finding) => {
+      const { severity, message } = finding;
+      const [remedy] = severity === 'error' && mostLines > 1 ? adviceOf(finding) : [];
+      return [
+        ...entry([colourOfSeverity[severity], padEnd(severity, labelWidth)], message),
+        ...(remedy === undefined ? [] : entry(['dim', padEnd('remedy', labelWidth)], remedy)),
+      ];
+    }),
   ];
 }
 

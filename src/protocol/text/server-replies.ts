@@ -307,3 +307,19 @@ export function takesRestoreOptions(payloadVersion: number): boolean {
 export function hasFunctions(payloadVersion: number): boolean {
   return payloadVersion >= 10;
 }
+
+/** A script or function has exceeded busy-reply-threshold. */
+export function isBusy(text: string): boolean {
+  return /\bBUSY\b/.test(text);
+}
+
+/** Sent to a new connection, which the server then closes. */
+export function isMaxClients(text: string): boolean {
+  return text.includes('max number of clients');
+}
+
+/** The hosts of the Sentinels in a CLIENT LIST. */
+export function sentinelHostsIn(clients: string): string[] {
+  const found = clients.matchAll(/ addr=(\S+):\d+ .* name=sentinel-\w+-(?:cmd|pubsub) /g);
+  return [...new Set(Array.from(found, ([, host = '']) => host))];
+}

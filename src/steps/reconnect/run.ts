@@ -1,10 +1,11 @@
 /**
- * Reconnects the members of a cluster after all their addresses changed. A MEET to a known node ID updates its
- * address (cluster.c nodeUpdateAddressIfNeeded).
+ * Reconnects the members of a cluster after their addresses changed or they forgot each other. A MEET to a known
+ * node ID updates its address (cluster.c nodeUpdateAddressIfNeeded).
  *
  * Masters come first: a replica that joins while masters still mark each other as failed could win an election with
  * older data.
  */
+
 import { isFailing } from '../../cluster/merge.ts';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -12,6 +13,7 @@ import { isMaster, ownLineOf } from '../../execute/cluster-nodes.ts';
 import { poll, type StepContext } from '../../execute/context.ts';
 import { askPatiently } from '../../execute/survey.ts';
 import { type NodeRef, nameOfRef } from '../../plan/plan.ts';
+import { gossipsForgottenNodes, versionFrom } from '../../protocol/text/server-replies.ts';
 import { introduce } from '../meet/run.ts';
 import type { Reconnect } from './plan.ts';
 
@@ -19,9 +21,17 @@ import type { Reconnect } from './plan.ts';
 const repeatAfterMs = 1000;
 /** MEET commands per node and round; in large clusters gossip distributes the other addresses. */
 const mostMeetings = 16;
+/** For this time after a FORGET, newer servers tell each other to forget the node again. */
+const banMs = 60_000;
+/** Each node sends a packet at least once a second, so a ban shows within this time. */
+const banShowsWithinMs = 3000;
 
-export async function reconnect({ nodes }: Reconnect, context: StepContext): Promise<'done' | 'already'> {
+export async function reconnect(
+  { nodes, forgotten }: Reconnect,
+  context: StepContext,
+): Promise<'done' | 'already'> {
   const masters: NodeRef[] = [];
+  let mayBeBanned = false;
   await poll(
     context,
     async () => {
@@ -30,18 +40,29 @@ export async function reconnect({ nodes }: Reconnect, context: StepContext): Pro
         nodes.map(({ address }) => address),
       );
       if (typeof views === 'string') return views;
+      mayBeBanned = forgotten === true && views.some((view) => gossipsForgottenNodes(versionFrom(view)));
       masters.push(...nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? []))));
       return undefined;
     },
     (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
   );
-  const outcomes = [await connectAll(masters, context), await connectAll(nodes, context)];
+  const patient = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
+  const outcomes = [
+    await connectAll(masters, 0, patient),
+    await connectAll(nodes, mayBeBanned ? banShowsWithinMs : 0, patient),
+  ];
   return outcomes.includes('done') ? 'done' : 'already';
 }
 
-async function connectAll(nodes: readonly NodeRef[], context: StepContext): Promise<'done' | 'already'> {
+/** `holdMs`: how long the nodes must stay connected. */
+async function connectAll(
+  nodes: readonly NodeRef[],
+  holdMs: number,
+  context: StepContext,
+): Promise<'done' | 'already'> {
   let rounds = 0;
   let nextMeetMs = 0;
+  let apartMs = 0;
   await poll(
     context,
     async (elapsedMs) => {
@@ -54,7 +75,9 @@ async function connectAll(nodes: readonly NodeRef[], context: StepContext): Prom
       const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
       const index = apart.findIndex(({ length }) => length > 0);
       const [from, to] = [nodes[index], apart[index]?.[0]];
-      if (from === undefined || to === undefined) return undefined;
+      if (from === undefined || to === undefined)
+        return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
+      apartMs = elapsedMs;
       const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
       context.emit({ type: 'waiting', missing: apart.flat().length, example: reason });
       if (elapsedMs >= nextMeetMs) {

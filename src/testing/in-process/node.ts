@@ -8,7 +8,14 @@ import type { BusCore } from '../../node/cluster/bus/bus-core.ts';
 import type { ConfStore } from '../../node/cluster/bus/conf-file.ts';
 import { type NodeOptions, type RunningNode, startNode } from '../../node/node.ts';
 import { rangesOf, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type ClusterReport, credentialsIn, type Refusal, type TestEvent, TestNode } from '../node.ts';
+import {
+  type ClusterReport,
+  credentialsIn,
+  type Refusal,
+  type RestartOptions,
+  type TestEvent,
+  TestNode,
+} from '../node.ts';
 import { Connections, type PortBook } from './connections.ts';
 import { Interceptor } from './interceptor.ts';
 import { PausableClock } from './pausable-clock.ts';
@@ -44,7 +51,7 @@ export class InProcessNode extends TestNode {
   readonly #clock: PausableClock;
   readonly #connections: Connections<InProcessNode>;
   readonly #interceptor: Interceptor;
-  readonly #conf = new MemoryConf();
+  #conf = new MemoryConf();
   /** Only written by SAVE and BGSAVE. */
   readonly #rdbFile: string;
   #running: RunningNode | undefined;
@@ -118,8 +125,9 @@ export class InProcessNode extends TestNode {
     for (const port of this.#listeningPorts()) this.#options.ports.delete(port);
   }
 
-  async restart({ data = true }: { readonly data?: boolean } = {}): Promise<void> {
+  async restart({ data = true, nodesConf = true }: RestartOptions = {}): Promise<void> {
     await this.kill();
+    if (!nodesConf) this.#conf = new MemoryConf();
     await this.start(data ? this.#data : undefined);
   }
 

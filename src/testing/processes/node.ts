@@ -7,7 +7,7 @@ import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Credentials } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { type ClusterReport, TestNode } from '../node.ts';
+import { type ClusterReport, type RestartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 
 /** Timeout of a node that hangs, so that it does not delay the reports of the others. */
@@ -93,9 +93,9 @@ export class ProcessNode extends TestNode {
     await this.#processes.kill(this.port);
   }
 
-  async restart({ data = true }: { readonly data?: boolean } = {}): Promise<void> {
+  async restart({ data = true, nodesConf = true }: RestartOptions = {}): Promise<void> {
     await this.kill();
-    await this.#processes.restart(this.port, data);
+    await this.#processes.restart(this.port, data, nodesConf);
     await this.refresh();
   }
 

@@ -75,9 +75,10 @@ export class Processes {
   }
 
   /** Restarts a node that has ended, in its folder. */
-  async restart(port: number, withData: boolean): Promise<void> {
+  async restart(port: number, withData: boolean, withNodesConf: boolean): Promise<void> {
     const former = this.#at(port);
     const dir = join(this.#request.dir, former.dir);
+    if (!withNodesConf) rmSync(join(dir, 'nodes.conf'), { force: true });
     if (!withData)
       for (const name of readdirSync(dir))
         if (!keptFiles.has(name)) rmSync(join(dir, name), { recursive: true });

@@ -14,7 +14,7 @@ export function groupCheckLines(group: Group, findings: readonly GroupFinding[],
   const problems: Problem[] = findings.map(({ severity, message, cure }) => ({
     severity,
     lines: [message],
-    cure,
+    remedies: cure === undefined ? [] : [cure],
   }));
   return [
     ...(problems.length === 0 ? [] : [...spaced(problems, session), '']),

@@ -1,6 +1,8 @@
 /** Result of a check on a terminal: problems first, then a summary of the cluster. */
+
 import type { Finding } from '../../../cluster/health.ts';
-import { mastersOf, slotOwners, type Topology } from '../../../cluster/topology.ts';
+import { countServedSlots, describeImpact } from '../../../cluster/impact.ts';
+import { mastersOf, type Topology } from '../../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import type { Session } from '../../session.ts';
 import { type Look, type Problem, problemLines, problemsOf } from './problems.ts';
@@ -10,7 +12,9 @@ export function checkLines(look: Look, session: Session): string[] {
   const { topology, findings } = look;
   const problems = problemsOf(look);
   const isAlone = findings.some(({ kind }) => kind === 'not-in-cluster');
+  const impact = problems.length === 0 ? undefined : describeImpact(topology);
   return [
+    ...(impact === undefined ? [] : [session.paint('bold', impact), '']),
     ...(problems.length === 0 ? [] : [...spaced(problems, session), '']),
     ...(isAlone
       ? []
@@ -26,12 +30,12 @@ export function checkLines(look: Look, session: Session): string[] {
 }
 
 /** Errors and warnings, except those that resolve themselves right after a change. */
-export function remainingLines(look: Look, session: Session, withCures: boolean): string[] {
+export function remainingLines(look: Look, session: Session, withRemedies: boolean): string[] {
   const passing: readonly Finding['kind'][] = ['replica-without-link', 'broken-link', 'epoch-collision'];
   const lasting = look.findings.filter(
     ({ kind, severity }) => severity !== 'note' && !passing.includes(kind),
   );
-  return problemLines(problemsOf({ ...look, findings: lasting }), session, withCures);
+  return problemLines(problemsOf({ ...look, findings: lasting }), session, withRemedies);
 }
 
 /** Separates the problems with empty lines. */
@@ -58,7 +62,7 @@ export function verdict(problems: readonly Problem[], healthy: string, { paint, 
 export function summary(topology: Topology): string {
   const masters = mastersOf(topology);
   const replicas = topology.nodes.length - masters.length;
-  const slots = slotOwners(topology).filter((owner) => owner?.view !== undefined).length;
+  const slots = countServedSlots(topology);
   const keys = masters.reduce((sum, { view }) => sum + (view?.keyCount ?? 0), 0);
   return [
     counted(masters.length, 'master'),

@@ -2,6 +2,7 @@
  * Lists the problems of a cluster on a terminal: one entry for each cause, with slot ranges and the command that
  * fixes it. Omits findings that only result from another one.
  */
+
 import type { Finding, FindingKind, Severity } from '../../../cluster/health.ts';
 import { type OpenSlots, openSlotsIn } from '../../../cluster/open-slots.ts';
 import type { SlotReport } from '../../../cluster/slot-report.ts';
@@ -9,7 +10,6 @@ import {
   type ClusterNode,
   countSlots,
   nameOfId,
-  nameOfNode,
   nodeById,
   type Topology,
 } from '../../../cluster/topology.ts';
@@ -19,13 +19,15 @@ import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
+import { adviceOf, rootFindings } from '../advice.ts';
 import { counted, paragraph, shortRanges } from './text.ts';
 
 export interface Problem {
   readonly severity: Severity;
   /** The first line is the headline. */
   readonly lines: readonly string[];
-  readonly cure?: string | undefined;
+  /** Sentences with command lines between backquotes, in the order in which to act. */
+  readonly remedies?: readonly string[];
 }
 
 const looks: Readonly<Record<Severity, { readonly sign: 'error' | 'warning' | 'note'; colour: Colour }>> = {
@@ -47,61 +49,44 @@ export interface Look {
 /** Errors first. */
 export function problemsOf(look: Look): Problem[] {
   const { topology, findings, moves } = look;
-  const alone = findings.find(({ kind }) => kind === 'not-in-cluster');
-  if (alone !== undefined) return [{ severity: 'error', lines: [alone.message], cure: alone.cure }];
-  const has = (...kinds: FindingKind[]): boolean => findings.some(({ kind }) => kinds.includes(kind));
-  const away = new Set(findings.filter(({ kind }) => kind === 'unreachable').flatMap(({ nodes }) => nodes));
   const moving = SlotSet.fromRanges(moves.flatMap(({ slots }) => slots));
   const open = openSlotsIn(topology).filter(({ slots }) => !slots.some((slot) => moving.has(slot)));
-  const explained = SlotSet.fromRanges(
-    findings.flatMap(({ kind, slots }) =>
-      ['multiple-owners', 'uncovered-slots', 'open-slots'].includes(kind) ? slots : [],
-    ),
-  );
-  const ofAway = ({ nodes }: Finding): boolean => nodes.length === 1 && away.has(nodes[0] ?? '');
-  /** True for findings that another one explains. */
-  const follows: Partial<Record<FindingKind, (finding: Finding) => boolean>> = {
-    failing: ofAway,
-    'uncovered-slots': ofAway,
-    'broken-link': ofAway,
-    'replica-without-link': ({ nodes }) =>
-      nodes.some((id) => away.has(nodeById(topology, id)?.masterId ?? '')),
-    'unknown-node': ofAway,
+  const isOfMoves: Partial<Record<FindingKind, (finding: Finding) => boolean>> = {
     // Slots changed owners while the masters were queried one after another.
     'multiple-owners': ({ nodes }) =>
       moves.some(({ source, target }) =>
         nodes.every((id) => [source, target].some((end) => isAt(nodeById(topology, id), end))),
       ),
-    disagreement: ({ slots }) =>
-      moving.size > 0 || [...SlotSet.fromRanges(slots)].every((slot) => explained.has(slot)),
-    'not-serving': () => has('uncovered-slots'),
-    'open-slots': () => true,
+    disagreement: () => moving.size > 0,
   };
-  const shown = findings.filter((finding) => follows[finding.kind]?.(finding) !== true);
+  const shown = rootFindings(findings).filter((finding) => isOfMoves[finding.kind]?.(finding) !== true);
   const problems = [
-    ...openProblems(open, look),
     ...movingProblems(moves),
-    ...groups(shown).map((group) => problemOf(group, topology)),
+    ...groups(shown).flatMap((group) =>
+      group[0].kind === 'open-slots'
+        ? openProblems(open, look, adviceOf(group[0]))
+        : problemOf(group, topology),
+    ),
   ];
   const order: readonly Severity[] = ['error', 'warning', 'note'];
   return order.flatMap((severity) => problems.filter((problem) => problem.severity === severity));
 }
 
-/** `withCures`: false if the repairs are about to run. */
+/** `withRemedies`: false if the repairs are about to run. */
 export function problemLines(
   problems: readonly Problem[],
   session: Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>,
-  withCures = true,
+  withRemedies = true,
 ): string[] {
   const { paint, signs } = session;
-  return problems.flatMap(({ severity, lines: [headline = '', ...details], cure }) => {
+  return problems.flatMap(({ severity, lines: [headline = '', ...details], remedies = [] }) => {
     const { sign, colour } = looks[severity];
     return [
       ...paragraph(headline, session, { sign: paint(colour, signs[sign]) }),
       ...details.flatMap((detail) => paragraph(detail, session, { indent: 2 })),
-      ...(cure === undefined || !withCures
-        ? []
-        : paragraph(cure, session, { indent: 2, sign: paint('dim', signs.arrow) })),
+      ...(withRemedies ? remedies : []).flatMap((remedy) =>
+        paragraph(remedy, session, { indent: 2, sign: paint('dim', signs.arrow) }),
+      ),
     ];
   });
 }
@@ -110,12 +95,11 @@ function isAt(node: ClusterNode | undefined, address: Address): boolean {
   return node !== undefined && sameAddress(node.address, address);
 }
 
-/** Groups findings of the same kind about different nodes. */
+/** Groups findings of the same kind with the same remedies. */
 function groups(findings: readonly Finding[]): (readonly [Finding, ...Finding[]])[] {
   const found = new Map<string, [Finding, ...Finding[]]>();
   for (const finding of findings) {
-    // Each setting that differs is a problem of its own.
-    const key = finding.kind === 'configuration-drift' ? finding.message : finding.kind;
+    const key = `${finding.kind} ${finding.cure ?? finding.message}`;
     const group = found.get(key);
     if (group === undefined) found.set(key, [finding]);
     else group.push(finding);
@@ -124,22 +108,17 @@ function groups(findings: readonly Finding[]): (readonly [Finding, ...Finding[]]
 }
 
 function problemOf(group: readonly [Finding, ...Finding[]], topology: Topology): Problem {
-  const [{ severity, cure }] = group;
-  const cures = new Set(group.map((finding) => finding.cure));
-  const lines = group.map((finding) => headlineOf(finding, topology));
-  return { severity, lines, cure: cures.size === 1 ? cure : cureForAll(cures) };
-}
-
-/** Each cure names another node: show the first as an example. */
-function cureForAll(cures: ReadonlySet<string | undefined>): string | undefined {
-  return [...cures].find((cure) => cure !== undefined);
+  const [first] = group;
+  const severity = first.kind === 'not-in-cluster' ? 'error' : first.severity;
+  return {
+    severity,
+    lines: group.map((finding) => headlineOf(finding, topology)),
+    remedies: adviceOf(first),
+  };
 }
 
 function headlineOf({ kind, message, nodes, slots }: Finding, topology: Topology): string {
-  const [node] = nodes.flatMap((id) => nodeById(topology, id) ?? []);
   switch (kind) {
-    case 'unreachable':
-      return node === undefined ? message : awayLine(node);
     case 'uncovered-slots':
       return `${slotsInWords(slots)} ${countSlots(slots) === 1 ? 'has' : 'have'} no master.`;
     case 'disagreement':
@@ -151,26 +130,16 @@ function headlineOf({ kind, message, nodes, slots }: Finding, topology: Topology
   }
 }
 
-function awayLine(node: ClusterNode): string {
-  const role = node.masterId === undefined ? 'Master' : 'Replica';
-  const [reason = ''] = (node.silence ?? '')
-    .replace(/\.$/, '')
-    .split(`${nameOfNode(node)}: `)
-    .slice(-1);
-  const served =
-    node.slotCount === 0
-      ? ''
-      : ` Nothing serves its ${counted(node.slotCount, 'slot')}: ${shortRanges(node.slots)}.`;
-  return `${role} ${nameOfNode(node)} does not answer${reason === '' ? '' : ` (${reason})`}.${served}`;
-}
-
 /** "64 slots (100-163)" */
 function slotsInWords(slots: readonly SlotRange[]): string {
   return `${counted(countSlots(slots), 'slot')} (${shortRanges(slots)})`;
 }
 
-function openProblems(open: readonly OpenSlots[], { topology, findings, reports }: Look): Problem[] {
-  const cure = findings.find(({ kind }) => kind === 'open-slots')?.cure;
+function openProblems(
+  open: readonly OpenSlots[],
+  { topology, reports }: Look,
+  remedies: readonly string[],
+): Problem[] {
   const keysIn = new Map(
     reports.flatMap(({ slot, masters }) => masters.map(({ id, keys }) => [`${slot} ${id}`, keys] as const)),
   );
@@ -189,7 +158,7 @@ function openProblems(open: readonly OpenSlots[], { topology, findings, reports 
       lines: [
         `The move of ${slotsInWords(rangesOf(slots))} from ${source} to ${target} is not finished.${detail}`,
       ],
-      cure,
+      remedies,
     };
   });
 }

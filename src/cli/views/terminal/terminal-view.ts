@@ -84,11 +84,11 @@ export class TerminalView implements View {
   }
 
   #planned(plan: Plan, topology: Topology): void {
-    // A repair makes a plan for each round. Only the first is shown and confirmed.
+    // A repair makes a plan for each round. The first is confirmed; later ones complete it.
     const isFirst = this.#plan === undefined;
     this.#plan = plan;
-    if (!isFirst || this.#operation === 'up') return;
-    if (this.#operation === 'fix') this.#print([...this.#remaining(false), '']);
+    if (this.#operation === 'up' || (!isFirst && this.#operation !== 'fix')) return;
+    if (isFirst && this.#operation === 'fix') this.#print([...this.#remaining(false), '']);
     this.#look = undefined;
     this.#print(planLines(plan, topology, this.#session));
   }
@@ -116,10 +116,10 @@ export class TerminalView implements View {
   }
 
   /** Problems found by the last check, for operations that repair or change the whole cluster. */
-  #remaining(withCures: boolean): string[] {
+  #remaining(withRemedies: boolean): string[] {
     if (this.#look === undefined || !['fix', 'create', 'topology', 'apply'].includes(this.#operation))
       return [];
-    return remainingLines(this.#look, this.#session, withCures);
+    return remainingLines(this.#look, this.#session, withRemedies);
   }
 
   /** Prints lines above the progress line. */

@@ -3,6 +3,8 @@ import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
 
+export { counted } from '../../../core/counted.ts';
+
 export interface Paragraph {
   /** Painted sign before the first line. Further lines are indented to match. */
   readonly sign?: string;
@@ -48,7 +50,7 @@ export function paragraph(
 }
 
 /** Adds the connection flags of this run to a trib command. */
-function withAccess(command: string, { accessWords }: Pick<Session, 'accessWords'>): string {
+export function withAccess(command: string, { accessWords }: Pick<Session, 'accessWords'>): string {
   if (accessWords.length === 0 || !command.startsWith('trib ')) return command;
   return `${command} ${accessWords.join(' ')}`;
 }
@@ -63,11 +65,6 @@ export function shortRanges(ranges: readonly SlotRange[], most = 5): string {
 /** "Move 3 slots": with the first letter in upper case. */
 export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-/** "1 slot", "3 slots" */
-export function counted(count: number, noun: string, plural = `${noun}s`): string {
-  return `${count} ${count === 1 ? noun : plural}`;
 }
 
 /** "0.8 s", "2 min 5 s", "3 h 20 min" */

@@ -1,0 +1,335 @@
+/**
+ * Turns the decisions of recovery.ts into findings: one for each cause of an outage, with its remedies. They come in the
+ * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
+ */
+import { counted } from '../core/counted.ts';
+import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { hasSynced, keysLost, keysOf } from './copies.ts';
+import type { CopyReport, Finding, FindingKind } from './health.ts';
+import { describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
+import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
+import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
+import { type Remedy, seedsOf } from './remedy.ts';
+import { isCutOff } from './separation.ts';
+import {
+  type ClusterNode,
+  nameOfId,
+  nameOfNode,
+  namesOf,
+  nodeById,
+  replicasOf,
+  type Topology,
+} from './topology.ts';
+
+export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
+  const shards = recovery.outages.map((outage) => outageFinding(topology, recovery, outage));
+  const isUrgent = ({ remedies = [] }: Finding): boolean =>
+    remedies.some(({ action, alternative }) => !alternative && (action === 'run' || action === 'save'));
+  return [
+    ...shards.filter(isUrgent),
+    ...splitFindings(topology, recovery),
+    ...shards.filter((finding) => !isUrgent(finding)),
+    ...chainFindings(topology, recovery),
+    ...outsiderFindings(topology, recovery),
+  ];
+}
+
+/** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
+export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
+  const { outages, rivals, rehomings, isPartitioned } = recovery;
+  const needsOperator =
+    isPartitioned ||
+    rivals.some(({ losesData }) => losesData) ||
+    outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
+    rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0);
+  return needsOperator ? undefined : fixLine(topology, recovery);
+}
+
+function fixLine(topology: Topology, { outages }: Recovery): string {
+  const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
+  return `trib fix ${seedsOf(topology)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
+}
+
+/** Advises `trib fix` if it would run. */
+export function fixRemedy(topology: Topology, recovery: Recovery, text: string): Remedy {
+  const command = fixCommand(topology, recovery);
+  if (command !== undefined) return { action: 'run', text, command };
+  return {
+    action: 'wait',
+    text: 'Resolve the other errors first, then check again',
+    command: `trib check ${seedsOf(topology)}`,
+  };
+}
+
+function lossyFix(topology: Topology, recovery: Recovery, text: string, discards: string): Remedy {
+  return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
+}
+
+function cause(
+  kind: FindingKind,
+  message: string,
+  nodes: readonly ClusterNode[],
+  remedies: readonly Remedy[],
+): Finding {
+  return { kind, severity: 'error', message, nodes: nodes.map(({ id }) => id), slots: [], remedies };
+}
+
+function reportCopy(node: ClusterNode): CopyReport {
+  const { id = null, offset = null } = node.view?.replication ?? {};
+  return { id: node.id, address: nameOfNode(node), keys: keysOf(node), replicationId: id, offset };
+}
+
+function holdings(nodes: readonly ClusterNode[]): string {
+  return nodes.map((node) => `${nameOfNode(node)} has ${counted(keysOf(node), 'key')}`).join(', ');
+}
+
+function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): Finding {
+  const { master, copies, slots, decision } = outage;
+  const nodes = [...(master === undefined ? [] : [master]), ...copies];
+  const remedies = outageRemedies(topology, recovery, outage);
+  const found = (kind: FindingKind, message: string): Finding => ({
+    ...cause(kind, message, nodes, remedies),
+    slots: slots.ranges(),
+    copies: nodes.filter(isUp).map(reportCopy),
+  });
+  const ranges = `slots ${formatRanges(slots.ranges(), ',')}`;
+  if (master === undefined)
+    return found('stranded-keys', `No master serves ${ranges}, but their data exists: ${holdings(copies)}.`);
+  const name = `Master ${nameOfNode(master)} (${ranges})`;
+  if (isUp(master))
+    return found(
+      'master-lost-data',
+      `${name} has lost data, and the next synchronization deletes it on its replicas too: ${holdings(nodes)}.`,
+    );
+  const sentences = [`${name} ${describeState(topology, master)}.`];
+  if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);
+  else if (decision.action === 'give-up') sentences.push('No node that answers has a copy.');
+  if (decision.action === 'wait' && decision.node !== master)
+    sentences.push(
+      `${nameOfNode(decision.node)} may have the best copy, and ${describeState(topology, decision.node)}.`,
+    );
+  return found('master-unavailable', sentences.join(' '));
+}
+
+function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage): Remedy[] {
+  const { decision, master, copies } = outage;
+  const discarded = keysDiscarded(outage);
+  if ('heir' in decision && discarded > 0) {
+    const fuller = copies.filter((copy) => keysLost(decision.heir, copy) > 0);
+    const text = `Then let ${nameOfNode(decision.heir)}, which is the most recent, serve the slots`;
+    return [
+      ...fuller.map(saveRemedy),
+      lossyFix(topology, recovery, text, `at least ${counted(discarded, 'key')}`),
+    ];
+  }
+  switch (decision.action) {
+    case 'promote':
+      return promotionRemedies(topology, recovery, decision.master, decision.heir);
+    case 'adopt':
+      return [
+        fixRemedy(
+          topology,
+          recovery,
+          `Make ${nameOfNode(decision.heir)} the master of these slots, with its keys`,
+        ),
+      ];
+    case 'wait':
+      return waitingRemedies(topology, outage, decision.node);
+    case 'give-up':
+      return lastRemedies(topology, recovery, decision.master);
+    case 'save': {
+      const { node } = decision;
+      if (master === undefined || !isUp(master)) {
+        const text = 'Then assign the slots to other masters';
+        const restore = `trib restore ${seedsOf(topology)} FILE`;
+        return [
+          saveRemedy(node),
+          lossyFix(topology, recovery, text, counted(keysOf(node), 'key')),
+          { action: 'inspect', text: 'Load the saved keys', command: restore },
+        ];
+      }
+      if (node.masterId !== master.id) return [saveRemedy(node)];
+      const promotion = takeover(topology, node, 'To continue with the data of the replica, promote it');
+      const discards = `what ${nameOfNode(master)} has written since`;
+      return [
+        saveRemedy(node),
+        { ...promotion, command: `${promotion.command} --allow-data-loss`, discards },
+      ];
+    }
+  }
+}
+
+function takeover(topology: Topology, replica: ClusterNode, text: string): Remedy {
+  return {
+    action: 'run',
+    text,
+    command: `trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover`,
+  };
+}
+
+function promotionRemedies(
+  topology: Topology,
+  recovery: Recovery,
+  master: ClusterNode,
+  heir: ClusterNode,
+): Remedy[] {
+  const text = `Promote ${nameOfNode(heir)}${isUp(master) ? ' now' : ''}`;
+  // The other side of a partition may be electing another replica.
+  const isBeyondPartition =
+    recovery.isPartitioned && !isUp(master) && !recovery.partitions[0]?.includes(heir);
+  if (isBeyondPartition) return [fixRemedy(topology, recovery, text)];
+  const promotion =
+    fixCommand(topology, recovery) === undefined
+      ? takeover(topology, heir, text)
+      : fixRemedy(topology, recovery, text);
+  if (stateOf(topology, master) !== 'down') return [promotion];
+  const start = `Start ${nameOfNode(master)} only after that: a master that returns without its data empties its replicas`;
+  return [...movedRemedies(topology), promotion, { action: 'start', text: start, nodes: [master.id] }];
+}
+
+function movedRemedies(topology: Topology): Remedy[] {
+  return isCutOff(topology) && !topology.nodes.some(hasSynced)
+    ? [listRemedy(topology, 'If the other nodes have new addresses, list them all')]
+    : [];
+}
+
+function waitingRemedies(
+  topology: Topology,
+  { master, copies: [best] }: Outage,
+  node: ClusterNode,
+): Remedy[] {
+  const waiting = nodeRemedies(topology, node);
+  const loadsSnapshot =
+    node === master && node.refusal === 'loading' && best?.view?.settings?.get('appendonly') === 'no';
+  if (!loadsSnapshot || best.masterId !== node.id || !hasSynced(best) || keysOf(best) === 0) return waiting;
+  return [
+    takeover(topology, best, `Promote ${nameOfNode(best)}, or the snapshot overwrites its newer data`),
+    ...waiting,
+  ];
+}
+
+/** For a shard without a copy. */
+function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNode): Remedy[] {
+  const down = [master, ...replicasOf(topology, master.id)].filter(
+    (node) => stateOf(topology, node) === 'down',
+  );
+  const remedies = movedRemedies(topology);
+  if (stateOf(topology, master) !== 'down' && strangerAt(topology, master) === undefined)
+    remedies.push(listRemedy(topology, 'If it has lost only its nodes.conf or has moved, add its address'));
+  if (down.length > 0) {
+    const text =
+      down.length === 1
+        ? `Start ${namesOf(down)} again, with its data`
+        : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others`;
+    remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
+  }
+  if (recovery.isPartitioned || recovery.outages.some(({ decision }) => decision.action === 'wait'))
+    return remedies.length > 0 ? remedies : [fixRemedy(topology, recovery, 'Repair the cluster')];
+  const lost = recovery.outages.flatMap(({ decision, slots }) =>
+    decision.action === 'give-up' ? slots.ranges() : [],
+  );
+  const giveUp: Remedy = {
+    action: 'run',
+    text: 'If the data is gone for good, serve the slots without it',
+    discards: `the keys of slots ${formatRanges(lost, ',')}`,
+    command: fixLine(topology, recovery),
+  };
+  return [...remedies, remedies.length === 0 ? giveUp : { ...giveUp, alternative: true }];
+}
+
+function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
+  const { partitions, memberships, rivals, reconnect, isPartitioned } = recovery;
+  if (!isPartitioned && reconnect === undefined) return [];
+  const nodes = partitions.flat();
+  const connect: Remedy = {
+    action: 'connect',
+    text: 'Restore the network between them, for client ports and bus ports',
+  };
+  const losers = [...new Set(rivals.filter(({ losesData }) => losesData).map(({ loser }) => loser))];
+  const areTwoClusters = rivals.some(
+    ({ winner, loser }) => !memberships.some((side) => side.includes(winner) && side.includes(loser)),
+  );
+  if (losers.length === 0) {
+    const groups = partitions.map(namesOf).join('; ');
+    if (isPartitioned)
+      return [
+        cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [connect]),
+      ];
+    if (reconnect === 'forgotten') return [];
+    const message = 'The nodes have new addresses, and look for each other at the old ones.';
+    return [cause('partition', message, nodes, [fixRemedy(topology, recovery, 'Reconnect them')])];
+  }
+  const sides = (areTwoClusters ? memberships : partitions).map((side) => {
+    const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
+    return `${namesOf(side)} with ${counted(keys, 'key')}`;
+  });
+  const keys = losers.reduce((sum, loser) => sum + keysOf(loser), 0);
+  const headline = areTwoClusters
+    ? 'Two clusters are entangled'
+    : 'The cluster is split, and both sides may have taken writes';
+  const message = `${headline}: ${sides.join('; ')}. They claim the same slots. If they join, the masters with the lower epoch delete their keys: ${holdings(losers)}.`;
+  const join = lossyFix(topology, recovery, 'Join them', `up to ${counted(keys, 'key')}`);
+  const separate: Remedy = {
+    action: 'inspect',
+    text: 'To keep both clusters, send no CLUSTER MEET. On each node, run CLUSTER FORGET for every node of the other cluster, all within 60 s',
+  };
+  const next: Remedy[] = isPartitioned
+    ? [connect]
+    : areTwoClusters
+      ? [separate, { ...join, text: 'Or join them', alternative: true }]
+      : [join];
+  return [
+    {
+      ...cause(areTwoClusters ? 'two-clusters' : 'split-brain', message, nodes, [
+        ...losers.map(saveRemedy),
+        ...next,
+      ]),
+      slots: rivals.flatMap(({ slots }) => slots.ranges()),
+      copies: [...new Set(rivals.flatMap(({ winner, loser }) => [winner, loser]))].map(reportCopy),
+    },
+  ];
+}
+
+function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {
+  return outages.some(({ copies }) => copies.includes(replica)) ? 0 : strandedKeys(topology, replica);
+}
+
+function chainFindings(topology: Topology, recovery: Recovery): Finding[] {
+  return recovery.rehomings.map(({ replica, master }) => {
+    const { masterId = '' } = replica;
+    const followed =
+      nodeById(topology, masterId) === undefined
+        ? 'an unknown node'
+        : `${nameOfId(topology, masterId)}, which is a replica itself`;
+    const text = `Make it a replica of ${nameOfNode(master)}`;
+    const lost = keysLostByRehoming(topology, recovery, replica);
+    const remedies =
+      lost === 0
+        ? [fixRemedy(topology, recovery, text)]
+        : [saveRemedy(replica), lossyFix(topology, recovery, text, counted(lost, 'key'))];
+    const message = `Replica ${nameOfNode(replica)} follows ${followed}, so it cannot replace a master.`;
+    return { ...cause('replica-without-master', message, [replica], remedies), severity: 'warning' };
+  });
+}
+
+function outsiderFindings(topology: Topology, { outages }: Recovery): Finding[] {
+  return (topology.outsiders ?? [])
+    .filter((node) => !outages.some(({ copies }) => copies.includes(node)))
+    .map((node) => {
+      const what = isAlone(node) ? 'is not a member of this cluster' : 'is a member of another cluster';
+      const message = `${nameOfNode(node)} ${what}. It has ${counted(keysOf(node), 'key')}.`;
+      const isUsed = keysOf(node) > 0 || node.slotCount > 0;
+      const add: Remedy = {
+        action: 'inspect',
+        text: `To make it a replica, resolve the errors first${isUsed ? ', restart it without its data and nodes.conf' : ''}, then add it`,
+        command: `trib add-node ${nameOfNode(node)} ${nameOfNode({ address: topology.seed })} --replica`,
+        ...(keysOf(node) > 0 && { discards: `its ${counted(keysOf(node), 'key')}` }),
+      };
+      const remedies = isAlone(node) ? [...(keysOf(node) > 0 ? [saveRemedy(node)] : []), add] : [];
+      return {
+        ...cause('outsider', message, [node], remedies),
+        severity: 'warning',
+        copies: [reportCopy(node)],
+      };
+    });
+}

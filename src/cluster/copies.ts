@@ -1,0 +1,126 @@
+/**
+ * Compares the copies of a shard's data. Pure.
+ *
+ * Offsets can be compared only within one replication history. A node that restarted without its data, or from an append
+ * only file, has a new replication ID; then only the numbers of keys are left to compare.
+ */
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { type ClusterNode, lineIn, nodeById, type Topology } from './topology.ts';
+
+/** A smaller lag is normal under load. */
+export const tolerableLagBytes = 1_000_000;
+/** So is a lag of this share of the keys. */
+const tolerableKeyShare = 0.01;
+
+export function keysOf({ view }: ClusterNode): number {
+  return view?.keyCount ?? 0;
+}
+
+/** Keys of these slots on a node whose keys were counted by slot; 0 for other nodes. */
+export function keysIn({ view }: ClusterNode, slots: SlotSet): number {
+  let sum = 0;
+  for (const [slot, keys] of view?.keysBySlot ?? []) if (slots.has(slot)) sum += keys;
+  return sum;
+}
+
+/** The offset that a node has reached in each history that it remembers, the present one first. */
+function historiesOf({ view }: ClusterNode): Map<string, number> {
+  const { id, offset = 0, former } = view?.replication ?? {};
+  const histories = new Map<string, number>();
+  if (id !== undefined) histories.set(id, offset);
+  if (former !== undefined) histories.set(former.id, Math.min(former.offset, offset));
+  return histories;
+}
+
+/** Bytes by which `node` is behind `other`, negative if it is ahead. Undefined if they share no history. */
+export function lagBehind(node: ClusterNode, other: ClusterNode): number | undefined {
+  const own = historiesOf(node);
+  for (const [id, offset] of historiesOf(other)) {
+    const reached = own.get(id);
+    if (reached !== undefined) return offset - reached;
+  }
+  return undefined;
+}
+
+/** True if `node` has applied every write that `other` has. */
+export function hasAllWritesOf(node: ClusterNode, other: ClusterNode): boolean {
+  const { id = '', offset = 0 } = other.view?.replication ?? {};
+  // A replica that has never received a write reports 0 or 1, whatever its full synchronization contained.
+  return offset > 1 && (historiesOf(node).get(id) ?? -1) >= offset;
+}
+
+/** True for a replica that has been connected to a master since it started. */
+export function hasSynced({ view }: ClusterNode): boolean {
+  return view?.masterLinkUp === true || (view?.replication.downSeconds ?? -1) >= 0;
+}
+
+/** True if lag or expiry cannot explain the difference. */
+export function hasFarFewerKeys(node: ClusterNode, other: ClusterNode): boolean {
+  return keysOf(node) < keysOf(other) / 2;
+}
+
+/** Sorts copies of the same slots, the best first. */
+export function rankCopies(copies: readonly ClusterNode[]): ClusterNode[] {
+  return copies.toSorted((a, b) => {
+    const ahead = Number(hasAllWritesOf(b, a)) - Number(hasAllWritesOf(a, b));
+    if (ahead !== 0) return ahead;
+    if (hasFarFewerKeys(a, b) || hasFarFewerKeys(b, a)) return keysOf(b) - keysOf(a);
+    // What a node loaded from its disk may be of any age.
+    return (lagBehind(a, b) ?? Number(hasSynced(b)) - Number(hasSynced(a))) || keysOf(b) - keysOf(a);
+  });
+}
+
+/** A lower bound of the keys that are lost if `kept` overwrites `discarded`. Ordinary replication lag counts as 0. */
+export function keysLost(kept: ClusterNode, discarded: ClusterNode): number {
+  const missing = keysOf(discarded) - keysOf(kept);
+  if (missing <= 0 || hasAllWritesOf(kept, discarded)) return 0;
+  const lagBytes = lagBehind(kept, discarded);
+  if (lagBytes === undefined) return missing;
+  const [own, other] = [kept, discarded].map(({ view }) => view?.replication.downSeconds ?? -1) as [
+    number,
+    number,
+  ];
+  const keptUp =
+    kept.view?.masterLinkUp === true ||
+    (own >= 0 && other >= 0 && own - other <= 1 && !hasFarFewerKeys(kept, discarded));
+  const isOrdinary =
+    (keptUp && lagBytes <= tolerableLagBytes) || missing <= keysOf(discarded) * tolerableKeyShare;
+  return isOrdinary ? 0 : missing;
+}
+
+/** The master at the end of a chain of replicas. Undefined if the chain is a loop or ends at an unknown node. */
+export function rootOf(topology: Topology, node: ClusterNode): ClusterNode | undefined {
+  const seen = new Set<ClusterNode>();
+  let current: ClusterNode | undefined = node;
+  while (current?.role === 'replica') {
+    if (seen.has(current)) return undefined;
+    seen.add(current);
+    current = nodeById(topology, current.masterId ?? '');
+  }
+  return current;
+}
+
+/** The slots of a replica's master, as the replica knows them. */
+export function slotsFollowedBy({ view, masterId = '' }: ClusterNode): SlotSet {
+  return SlotSet.fromRanges((view && lineIn(view, masterId))?.slots ?? []);
+}
+
+/** True for a replica that was given a new master and still has the data of its former shard. */
+export function hasForeignData(topology: Topology, replica: ClusterNode): boolean {
+  const { view } = replica;
+  if (view?.masterLinkUp !== false || view.replication.id === undefined) return false;
+  const root = rootOf(topology, replica);
+  return topology.nodes.some(
+    (other) => other.slotCount > 0 && other !== root && other.view?.replication.id === view.replication.id,
+  );
+}
+
+/** Nodes with keys whose role does not tell which slots these belong to. */
+export function unplacedCopies(topology: Topology): ClusterNode[] {
+  const members = topology.nodes.filter((node) => {
+    if (keysOf(node) === 0 || node.slotCount > 0 || node.importing.length > 0) return false;
+    const root = rootOf(topology, node);
+    return (root?.slotCount ?? 0) === 0 && (root?.view === undefined || node.view?.masterLinkUp !== true);
+  });
+  return [...(topology.outsiders ?? []).filter((node) => keysOf(node) > 0), ...members];
+}

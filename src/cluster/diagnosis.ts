@@ -1,0 +1,102 @@
+/** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
+import type { Severity } from '../core/severity.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { findCauses, fixRemedy } from './causes.ts';
+import type { Finding, FindingKind } from './health.ts';
+import { planRecovery } from './recovery.ts';
+import { remediesFor } from './remedies.ts';
+import { describeRemedies } from './remedy.ts';
+import { nodeById, type Topology } from './topology.ts';
+
+const severities: readonly Severity[] = ['error', 'warning', 'note'];
+const splits: readonly FindingKind[] = ['partition', 'split-brain', 'two-clusters'];
+const outages: readonly FindingKind[] = ['master-unavailable', 'master-lost-data', 'stranded-keys'];
+
+/** `observed`: what the nodes report, without a look at their data. */
+export function diagnose(topology: Topology, observed: readonly Finding[]): Finding[] {
+  const recovery = planRecovery(topology);
+  const all = [...findCauses(topology, recovery), ...observed];
+  const findings = all.map((finding): Finding => {
+    let root = finding;
+    for (let next = causeOf(root, all, topology); next !== undefined; next = causeOf(root, all, topology))
+      root = next;
+    const remedies = remediesFor(root, topology, (text) => fixRemedy(topology, recovery, text));
+    return {
+      ...finding,
+      ...(remedies.length > 0 && { cure: describeRemedies(remedies) }),
+      ...(root === finding ? { remedies } : { causedBy: root.kind }),
+    };
+  });
+  const rank = ({ severity, causedBy }: Finding): number =>
+    2 * severities.indexOf(severity) + Number(causedBy !== undefined);
+  return findings.sort((a, b) => rank(a) - rank(b));
+}
+
+/** The finding that explains this one. */
+function causeOf(
+  { kind, nodes, slots }: Finding,
+  all: readonly Finding[],
+  topology: Topology,
+): Finding | undefined {
+  const [id = ''] = nodes;
+  const any = (kinds: readonly FindingKind[]) => all.find((other) => kinds.includes(other.kind));
+  const about = (subject: string | undefined, ...kinds: FindingKind[]) =>
+    all.find((other) => other.nodes[0] === subject && kinds.includes(other.kind));
+  const covering = (...kinds: FindingKind[]) => {
+    const others = all.filter((other) => kinds.includes(other.kind));
+    const explained = SlotSet.fromRanges(others.flatMap((other) => other.slots));
+    if (![...SlotSet.fromRanges(slots)].every((slot) => explained.has(slot))) return undefined;
+    return others.find((other) => SlotSet.fromRanges(other.slots).has(slots[0]?.first ?? 0));
+  };
+  const absence = () => about(id, 'master-unavailable', 'unreachable');
+  const masterId = nodeById(topology, id)?.masterId ?? '';
+  switch (kind) {
+    case 'unreachable': {
+      const shard = about(id, 'master-unavailable') ?? about(masterId, 'master-unavailable');
+      const isCovered =
+        shard?.nodes[0] === id || shard?.remedies?.some((remedy) => remedy.nodes?.includes(id));
+      return isCovered ? shard : undefined;
+    }
+    case 'failing':
+    case 'broken-link':
+    case 'unknown-node':
+      return absence() ?? any(splits);
+    case 'uncovered-slots':
+      return absence() ?? covering('stranded-keys') ?? any(['not-in-cluster']);
+    case 'disagreement':
+      return (
+        any(splits) ??
+        covering('multiple-owners', 'uncovered-slots', 'open-slots') ??
+        all.find(
+          (other) =>
+            other.kind === 'unknown-node' && nodeById(topology, other.nodes[0] ?? '')?.view !== undefined,
+        )
+      );
+    case 'multiple-owners':
+    case 'epoch-collision':
+      return any(splits);
+    case 'unknown-master':
+      return absence();
+    case 'replica-without-link':
+      return (
+        all.find((other) => outages.includes(other.kind) && other.nodes.includes(id)) ??
+        about(masterId, 'unreachable') ??
+        about(id, 'replica-without-master') ??
+        any(['partition', 'split-brain'])
+      );
+    case 'no-failover-majority':
+      return about(undefined, 'uncovered-slots');
+    case 'not-serving':
+      return any([...splits, 'master-unavailable', 'uncovered-slots', 'unknown-node']);
+    default:
+      return undefined;
+  }
+}
+
+/** The causes of these findings with their remedies, a line each, for the hint of an error. */
+export function explain(findings: readonly Finding[]): string {
+  const causes = findings.filter(({ severity, causedBy }) => severity === 'error' && causedBy === undefined);
+  return [
+    ...new Set(causes.flatMap(({ message, cure }) => (cure === undefined ? [message] : [message, cure]))),
+  ].join('\n');
+}

@@ -1,0 +1,36 @@
+/** Says what the clients of a cluster experience. Pure. */
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { isAlone, isUp, stateOf } from './node-state.ts';
+import { slotHolders, type Topology } from './topology.ts';
+
+/** Slots whose master accepts clients, as far as trib can tell. */
+export function countServedSlots(topology: Topology): number {
+  const isAnyServing = topology.nodes.some(({ view }) => view?.state === 'ok');
+  const serving = slotHolders(topology).filter((node) =>
+    isUp(node)
+      ? node.view?.state === 'ok'
+      : isAnyServing && ['unreachable-from-here', 'denied', 'max-clients'].includes(stateOf(topology, node)),
+  );
+  return SlotSet.fromRanges(serving.flatMap(({ slots }) => slots)).size;
+}
+
+/** Undefined if every slot is served, or there is no cluster yet. */
+export function describeImpact(topology: Topology): string | undefined {
+  const { nodes } = topology;
+  if (
+    nodes.every((node) => isUp(node) && node.view?.state === 'ok') &&
+    nodes.reduce((sum, { slotCount }) => sum + slotCount, 0) >= SLOT_COUNT
+  )
+    return undefined;
+  if (nodes.every((node) => isAlone(node) && node.slotCount === 0)) return undefined;
+  const up = nodes.filter(isUp);
+  const refusing = up.filter(({ view }) => view?.state === 'fail').length;
+  if (refusing === up.length) return 'The cluster is down: every node refuses clients.';
+  const unserved = SLOT_COUNT - countServedSlots(topology);
+  if (unserved > 0)
+    return `The cluster is partly down: clients get errors for ${unserved} of ${SLOT_COUNT} slots.`;
+  return refusing === 0
+    ? undefined
+    : `Every slot is served, but clients of ${refusing} of ${up.length} nodes get CLUSTERDOWN.`;
+}

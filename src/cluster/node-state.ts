@@ -1,0 +1,88 @@
+/** Tells the state of a node from its reply to the survey and from the views of its peers. Pure. */
+import { sameAddress } from '../protocol/text/addresses.ts';
+import { isFailing } from './merge.ts';
+import {
+  type ClusterNode,
+  distinctViews,
+  hasAddress,
+  lineIn,
+  type NodeView,
+  type Refusal,
+  replicasOf,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
+
+/**
+ * "unreachable-from-here": its peers are connected to it. "replaced": a node with another ID has its address.
+ * "other-cluster": that node is a member of another cluster.
+ */
+export type NodeState = 'up' | 'down' | 'unreachable-from-here' | 'replaced' | 'other-cluster' | Refusal;
+
+export function stateOf(topology: Topology, node: ClusterNode): NodeState {
+  if (node.refusal !== undefined) return node.refusal;
+  if (node.view !== undefined) return 'up';
+  if (peerConnectedTo(topology, node) !== undefined) return 'unreachable-from-here';
+  const stranger = strangerAt(topology, node);
+  if (stranger !== undefined) return isAlone(stranger) ? 'replaced' : 'other-cluster';
+  // Peers drop the address of a node when another ID answers there.
+  return hasAddress(node) ? 'down' : 'replaced';
+}
+
+export function isUp({ view, refusal }: ClusterNode): boolean {
+  return view !== undefined && refusal === undefined;
+}
+
+/** True if nothing shows that the node still runs. */
+export function isGone(topology: Topology, node: ClusterNode): boolean {
+  return ['down', 'replaced', 'other-cluster'].includes(stateOf(topology, node));
+}
+
+/** True for a node that knows no other. */
+export function isAlone({ view }: Pick<ClusterNode, 'view'>): boolean {
+  return view?.lines.filter(({ flags }) => !flags.includes('handshake')).length === 1;
+}
+
+export function peerConnectedTo(topology: Topology, { id }: ClusterNode): NodeView | undefined {
+  return distinctViews(viewsOf(topology)).find((view) => {
+    const line = lineIn(view, id);
+    return line?.linkState === 'connected' && !isFailing(line) && !line.flags.includes('noaddr');
+  });
+}
+
+/** The outsider at the address of a member. Replicas keep the address of their master after the bus has dropped it. */
+export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefined {
+  const addresses = [
+    node.address,
+    ...replicasOf(topology, node.id).flatMap(({ view }) => view?.replication.source ?? []),
+  ];
+  return topology.outsiders?.find(({ address }) => addresses.some((other) => sameAddress(address, other)));
+}
+
+/** Completes "Master HOST:PORT". */
+export function describeState(topology: Topology, node: ClusterNode): string {
+  switch (stateOf(topology, node)) {
+    case 'up':
+      return 'answers';
+    case 'down':
+      return 'does not answer';
+    case 'loading':
+      return `is loading its data${node.loadedPercent === undefined ? '' : ` (${Math.floor(node.loadedPercent)} %)`}`;
+    case 'busy':
+      return 'is busy with a script';
+    case 'max-clients':
+      return 'has reached maxclients';
+    case 'denied':
+      return 'refuses the login that other nodes accept';
+    case 'stale':
+      return 'refuses commands until it reaches its master';
+    case 'not-clustered':
+      return 'runs without cluster mode';
+    case 'unreachable-from-here':
+      return 'does not answer trib, but other nodes are connected to it';
+    case 'replaced':
+      return 'is gone: a node with another ID has answered at its address';
+    case 'other-cluster':
+      return 'is gone: a member of another cluster has its address';
+  }
+}

@@ -1,0 +1,251 @@
+/**
+ * Decides how a cluster gets its data back: which slots are not served, where their copies are, and which copy is to
+ * serve them. `fix` turns these decisions into steps, `check` into remedies, and the preflight compares every plan with
+ * them. Pure.
+ */
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import {
+  hasFarFewerKeys,
+  hasForeignData,
+  hasSynced,
+  keysIn,
+  keysLost,
+  keysOf,
+  lagBehind,
+  rankCopies,
+  rootOf,
+  slotsFollowedBy,
+  unplacedCopies,
+} from './copies.ts';
+import { isAlone, isGone, isUp, stateOf } from './node-state.ts';
+import { homeFor } from './replica-homes.ts';
+import { hasLostAddresses } from './separation.ts';
+import { findSides, type Sides } from './sides.ts';
+import { type ClusterNode, countSlots, nodeById, slotHolders, type Topology } from './topology.ts';
+
+export type Decision =
+  /** A replica replaces its master. */
+  | { readonly action: 'promote'; readonly heir: ClusterNode; readonly master: ClusterNode }
+  /** A node that has the keys, but is no replica of their master, becomes the master. */
+  | { readonly action: 'adopt'; readonly heir: ClusterNode }
+  /** A node that runs may have the best copy, and cannot be asked. */
+  | { readonly action: 'wait'; readonly node: ClusterNode }
+  /** The best copy cannot serve the slots without a loss: the operator has to save it or give it up. */
+  | { readonly action: 'save'; readonly node: ClusterNode }
+  /** No node that answers has the data. */
+  | { readonly action: 'give-up'; readonly master: ClusterNode };
+
+/** Slots that are not served from their data. */
+export interface Outage {
+  readonly slots: SlotSet;
+  /** Undefined for unassigned slots. If it is up, it has lost its data. */
+  readonly master: ClusterNode | undefined;
+  /** The best first, without the master. */
+  readonly copies: readonly ClusterNode[];
+  readonly decision: Decision;
+}
+
+/** A replica that follows a replica or an unknown node, and the master that it is to follow. */
+export interface Rehoming {
+  readonly replica: ClusterNode;
+  readonly master: ClusterNode;
+}
+
+export interface Recovery extends Sides {
+  readonly outages: readonly Outage[];
+  readonly rehomings: readonly Rehoming[];
+  /** Why nodes have to meet again. */
+  readonly reconnect: 'new-addresses' | 'forgotten' | undefined;
+  /** True if the network separates nodes, which no command repairs. */
+  readonly isPartitioned: boolean;
+}
+
+export function planRecovery(topology: Topology): Recovery {
+  const sides = findSides(topology);
+  const hasMoved = hasLostAddresses(topology);
+  const outages = [...unservedShards(topology), ...emptiedShards(topology)];
+  return {
+    ...sides,
+    outages,
+    rehomings: rehomingsIn(topology, outages),
+    reconnect: hasMoved ? 'new-addresses' : sides.hasForgotten ? 'forgotten' : undefined,
+    isPartitioned: !hasMoved && isCutByNetwork(sides),
+  };
+}
+
+/** Groups that have forgotten each other have no links either, but a MEET joins them. */
+function isCutByNetwork({ partitions }: Sides): boolean {
+  if (partitions.length < 2) return false;
+  const sideOf = new Map(partitions.flatMap((group) => group.map(({ id }) => [id, group] as const)));
+  return partitions.some((group) =>
+    group.some(({ view }) => view?.lines.some(({ id }) => (sideOf.get(id) ?? group) !== group)),
+  );
+}
+
+/** True if the repair replaces a master that may return, which takes --fix-with-unreachable-masters. */
+export function replacesUnreachable(topology: Topology, { master, decision }: Outage): boolean {
+  if (master === undefined || master.view !== undefined) return false;
+  return decision.action !== 'adopt' || stateOf(topology, master) !== 'replaced';
+}
+
+/** The keys of other copies that the decision overwrites. */
+export function keysDiscarded({ copies, decision }: Outage): number {
+  return 'heir' in decision ? Math.max(0, ...copies.map((copy) => keysLost(decision.heir, copy))) : 0;
+}
+
+/** The keys of a replica outside any shard, unless a master continues its history. */
+export function strandedKeys(topology: Topology, replica: ClusterNode): number {
+  if (replica.view?.keysBySlot === undefined) return 0;
+  const successors = slotHolders(topology).filter((master) => lagBehind(master, replica) !== undefined);
+  return Math.min(keysOf(replica), ...successors.map((master) => keysLost(master, replica)));
+}
+
+function unservedShards(topology: Topology): Outage[] {
+  const holders = slotHolders(topology);
+  const served = holders.filter(isUp).flatMap(({ slots }) => slots);
+  if (holders.every(isUp) && countSlots(served) === SLOT_COUNT) return [];
+  const taken = SlotSet.fromRanges(served);
+  const unplaced = unplacedCopies(topology);
+  const absent = holders.filter((node) => !isUp(node)).sort((a, b) => b.configEpoch - a.configEpoch);
+  const outages = absent.flatMap((master): Outage[] => {
+    const slots = new SlotSet([...SlotSet.fromRanges(master.slots)].filter((slot) => !taken.has(slot)));
+    if (slots.size === 0) return [];
+    taken.addAll(slots);
+    const replicas = topology.nodes.filter((node) => node !== master && rootOf(topology, node) === master);
+    const copies = rankCopies([
+      ...unplaced.filter((node) => holdsMostly(node, slots)),
+      ...replicas.filter((node) => isUp(node) && !hasForeignData(topology, node)),
+    ]);
+    return [{ slots, master, copies, decision: decide(topology, master, replicas, copies) }];
+  });
+  const unassigned = new SlotSet(
+    Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !taken.has(slot)),
+  );
+  const holdersOfUnassigned = unplaced.filter((node) => holdsMostly(node, unassigned));
+  return [...outages.reverse(), ...unassignedShards(topology, unassigned, holdersOfUnassigned)];
+}
+
+/** A few keys may be those of a half-moved slot, or of an unrelated data set. */
+function holdsMostly(node: ClusterNode, slots: SlotSet): boolean {
+  return keysIn(node, slots) > keysOf(node) / 2;
+}
+
+function decide(
+  topology: Topology,
+  master: ClusterNode,
+  replicas: readonly ClusterNode[],
+  [best]: readonly ClusterNode[],
+): Decision {
+  const running = [master, ...replicas].find((node) => !isUp(node) && !isGone(topology, node));
+  if (running !== undefined) return { action: 'wait', node: running };
+  if (best === undefined || (keysOf(best) === 0 && !hasSynced(best))) return { action: 'give-up', master };
+  return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);
+}
+
+/** Servers refuse to promote a replica whose master they do not know, and a MEET with another cluster merges both. */
+function adoption(topology: Topology, node: ClusterNode): Decision {
+  if (!isUp(node)) return { action: 'wait', node };
+  const isPossible =
+    nodeById(topology, node.id) === undefined
+      ? isAlone(node)
+      : node.role === 'master' || nodeById(topology, node.masterId ?? '') !== undefined;
+  return isPossible ? { action: 'adopt', heir: node } : { action: 'save', node };
+}
+
+/** Nodes with keys of the same slots form a shard. Slots without keys go to the shard of their neighbours. */
+function unassignedShards(
+  topology: Topology,
+  unassigned: SlotSet,
+  holders: readonly ClusterNode[],
+): Outage[] {
+  const shards: { slots: SlotSet; copies: [ClusterNode, ...ClusterNode[]] }[] = [];
+  for (const node of rankCopies(holders)) {
+    const shard = shards.find(({ slots }) => holdsMostly(node, slots));
+    const isFree = (slot: number): boolean =>
+      unassigned.has(slot) && !shards.some(({ slots }) => slots.has(slot));
+    if (shard !== undefined) shard.copies.push(node);
+    else
+      shards.push({
+        slots: new SlotSet([...(node.view?.keysBySlot?.keys() ?? [])].filter(isFree)),
+        copies: [node],
+      });
+  }
+  for (const range of shards.length === 0 ? [] : unassigned.ranges()) {
+    const owners = [...SlotSet.fromRanges([range])].map((slot) =>
+      shards.find(({ slots }) => slots.has(slot)),
+    );
+    let current = owners.find((owner) => owner !== undefined);
+    for (const [index, owner] of owners.entries()) {
+      current = owner ?? current;
+      current?.slots.add(range.first + index);
+    }
+  }
+  return (
+    shards
+      // The repair of single slots finds the keys of masters.
+      .filter(({ copies: [best] }) => nodeById(topology, best.id)?.role !== 'master')
+      .map(({ slots, copies }) => ({
+        slots,
+        master: undefined,
+        copies,
+        decision: adoption(topology, copies[0]),
+      }))
+  );
+}
+
+/** Masters that have lost data which a replica still has, until its next synchronization. */
+function emptiedShards(topology: Topology): Outage[] {
+  const detached = topology.nodes
+    .filter((node) => node.view?.masterLinkUp === false && isUp(node) && keysOf(node) > 0)
+    .filter((node) => !hasForeignData(topology, node))
+    .map((node) => ({ node, followed: slotsFollowedBy(node) }));
+  if (detached.length === 0) return [];
+  return slotHolders(topology)
+    .filter(isUp)
+    .flatMap((master): Outage[] => {
+      const slots = SlotSet.fromRanges(master.slots);
+      const fuller = detached
+        .filter(({ node }) => hasLostDataOf(master, node))
+        // A replica that is cut off may not know the successor of its master.
+        .filter(({ node, followed }) => node.masterId === master.id || followed.equals(slots));
+      const copies = rankCopies(fuller.map(({ node }) => node));
+      const [best] = copies;
+      if (best === undefined) return [];
+      const isLossless = keysOf(master) === 0 && best.masterId === master.id;
+      const decision: Decision = isLossless
+        ? { action: 'promote', heir: best, master }
+        : { action: 'save', node: best };
+      return [{ slots, master, copies, decision }];
+    });
+}
+
+function hasLostDataOf(master: ClusterNode, replica: ClusterNode): boolean {
+  const lagBytes = lagBehind(master, replica);
+  if (lagBytes !== undefined) return lagBytes > 0 && keysLost(master, replica) > 0;
+  // A replica that has restarted may have loaded keys that its master has deleted since.
+  const isOlderFile =
+    !hasSynced(replica) &&
+    (master.view?.uptimeSeconds ?? 0) > (replica.view?.uptimeSeconds ?? 0) + sameRestartSeconds;
+  return !isOlderFile && hasFarFewerKeys(master, replica);
+}
+
+/** Nodes that started within this time were restarted by the same event. */
+const sameRestartSeconds = 300;
+
+function rehomingsIn(topology: Topology, outages: readonly Outage[]): Rehoming[] {
+  return topology.nodes.flatMap((replica): Rehoming[] => {
+    if (replica.role === 'master' || !isUp(replica)) return [];
+    const followed = nodeById(topology, replica.masterId ?? '');
+    if (followed?.role === 'master') return [];
+    const decision = outages.find(({ copies }) => copies.includes(replica))?.decision;
+    if (decision !== undefined) {
+      const follows = 'heir' in decision && ![replica.id, replica.masterId].includes(decision.heir.id);
+      return follows ? [{ replica, master: decision.heir }] : [];
+    }
+    if (outages.some(({ copies }) => followed !== undefined && copies.includes(followed))) return [];
+    const master =
+      rootOf(topology, replica) ?? homeFor(topology, { host: replica.address.host, except: new Set() });
+    return master !== undefined && isUp(master) ? [{ replica, master }] : [];
+  });
+}

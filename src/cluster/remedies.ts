@@ -1,0 +1,221 @@
+/** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
+import type { Finding } from './health.ts';
+import { isUp, stateOf } from './node-state.ts';
+import { argumentFor, type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { peersOf } from './sides.ts';
+import { syncRemedies } from './sync-failure.ts';
+import {
+  type ClusterNode,
+  countSlots,
+  lineIn,
+  nameOfNode,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
+
+/** `fix`: makes the remedy that runs `trib fix`. Empty if the message suffices or nothing has to be done. */
+export function remediesFor(
+  finding: Finding,
+  topology: Topology,
+  fix: (text: string) => Remedy,
+): readonly Remedy[] {
+  if (finding.remedies !== undefined) return finding.remedies;
+  const seed = seedsOf(topology);
+  const node = nodeById(topology, finding.nodes[0] ?? '');
+  const wait = (text: string, flags = ''): Remedy => ({
+    action: 'wait',
+    text,
+    command: `trib wait ${seed}${flags}`,
+  });
+  const inspect = (text: string, command: string): Remedy => ({ action: 'inspect', text, command });
+  if (node === undefined)
+    return finding.kind === 'uncovered-slots'
+      ? [...forgottenShard(finding, topology), fix('Assign them to the masters')]
+      : [];
+  const name = nameOfNode(node);
+  switch (finding.kind) {
+    case 'not-in-cluster':
+      return [
+        inspect('Create a cluster', `trib create ${name} HOST:PORT HOST:PORT ...`),
+        { ...inspect('Or add it to one', `trib add-node ${name} EXISTING_HOST:PORT`), alternative: true },
+      ];
+    case 'unreachable':
+      return nodeRemedies(topology, node);
+    case 'failing': {
+      const open: Remedy = {
+        action: 'connect',
+        text: `Open the ports ${node.address.port} and ${node.busPort} of this host to all other nodes`,
+      };
+      const peers = new Set(peersOf(topology, node).map(({ id }) => id));
+      if (!node.suspectedBy.every((id) => peers.has(id))) return [open];
+      const text = 'If it has just returned, wait: the others accept it within twice the node timeout';
+      return [
+        { action: 'wait', text },
+        { ...open, text: `Otherwise open its bus port ${node.busPort} to them`, alternative: true },
+      ];
+    }
+    case 'broken-link':
+      return [{ action: 'connect', text: `Open port ${node.busPort} of this host to all other nodes` }];
+    case 'disagreement':
+    case 'uncovered-slots':
+      return [fix('If it lasts longer than a few seconds')];
+    case 'open-slots':
+      return [fix('Finish or cancel the move')];
+    case 'open-on-replica':
+      return [fix('Close them')];
+    case 'failed-migration':
+      return [fix('The source has all keys. Cancel the migration')];
+    case 'multiple-owners':
+      return [fix('Leave them to one master, with all keys')];
+    case 'unknown-node':
+      return [fix('Unless it is being added or removed, reconnect the nodes')];
+    case 'unknown-master':
+      return [fix('Give it a master')];
+    case 'epoch-collision':
+      return [{ action: 'wait', text: 'The masters resolve this themselves within seconds' }];
+    case 'replica-without-link':
+      return syncRemedies(topology, node);
+    case 'replica-behind':
+      return [
+        wait('Wait for it', ' --for replicas'),
+        {
+          action: 'inspect',
+          text: 'If it does not catch up, check the load and the network of its host',
+          alternative: true,
+        },
+      ];
+    case 'master-without-replica':
+      return slotHolders(topology).every(isUp)
+        ? [inspect('Add one', `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${name}`)]
+        : [];
+    case 'not-serving':
+      return [wait('New masters serve after their node timeout, at most 5 s')];
+    case 'replica-beside-master':
+      return [
+        inspect(
+          'Write the wanted layout into a topology file, with a zone for each node, and apply it',
+          'trib apply FILE',
+        ),
+      ];
+    case 'majority-at-risk':
+      return [inspect('Promote replicas on other hosts or in other zones', `trib failover ${seed} REPLICA`)];
+    case 'no-failover-majority':
+      return [
+        inspect(
+          'Add masters until there are 3, and give each some slots',
+          `trib rebalance ${seed} --use-empty-masters`,
+        ),
+      ];
+    case 'incompatible-servers':
+      return [inspect('Remove the nodes of one kind', `trib del-node ${seed} NODE --drain`)];
+    default:
+      return [];
+  }
+}
+
+/** A master that all others have forgotten leaves no trace but its slots, and deletes its keys once they are assigned. */
+function forgottenShard({ slots }: Finding, topology: Topology): Remedy[] {
+  const smallest = Math.min(...slotHolders(topology).map(({ slotCount }) => slotCount));
+  if (countSlots(slots) < smallest / 2) return [];
+  return [
+    listRemedy(
+      topology,
+      'If a node that the cluster has forgotten may have their keys, add its address first',
+    ),
+  ];
+}
+
+export function listRemedy(topology: Topology, text: string): Remedy {
+  return { action: 'list', text, command: `trib check ${seedsOf(topology)},HOST:PORT` };
+}
+
+/** A replica without a link to its master refuses to send a snapshot. */
+export function saveRemedy(node: ClusterNode): Remedy {
+  const { host, port } = node.address;
+  const save = { action: 'save', nodes: [node.id] } as const;
+  return node.view?.masterLinkUp === false
+    ? {
+        ...save,
+        text: `Save the keys of ${nameOfNode(node)}, and copy the RDB file out of its folder`,
+        command: redisCli(node, 'save'),
+      }
+    : {
+        ...save,
+        text: `Save the keys of ${nameOfNode(node)}`,
+        command: redisCli(node, `--rdb ${host}-${port}.rdb`),
+      };
+}
+
+/** Brings back a node that is not up. Not for a master that is gone and still has slots. */
+export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
+  const [name, nodes] = [nameOfNode(node), [node.id]];
+  const inspect = (text: string): Remedy => ({ action: 'inspect', text, nodes });
+  switch (stateOf(topology, node)) {
+    case 'up':
+      return [];
+    case 'loading':
+      return [{ action: 'wait', text: `Wait until ${name} has loaded its data`, nodes }];
+    case 'busy':
+      return [
+        {
+          ...inspect('Wait for the script, or end it (FUNCTION KILL for a function)'),
+          command: redisCli(node, 'script kill'),
+        },
+      ];
+    case 'max-clients':
+      return [inspect(`Close some clients of ${name}, then raise its maxclients`)];
+    case 'denied':
+      return [inspect(`Give ${name} the password and the ACL users of the other nodes`)];
+    case 'stale':
+      return [
+        { ...inspect('Let it answer'), command: redisCli(node, 'config set replica-serve-stale-data yes') },
+      ];
+    case 'not-clustered':
+      return [
+        inspect(`Save the data of ${name}, and restart it with cluster-enabled yes and its nodes.conf`),
+      ];
+    case 'unreachable-from-here':
+      return [
+        {
+          action: 'connect',
+          nodes,
+          text: `Run trib on a host that reaches ${name}. If it has just failed, check again after the node timeout`,
+        },
+      ];
+    case 'down': {
+      const start: Remedy = { action: 'start', text: `Start ${name} again`, nodes };
+      return isRemovable(topology, node)
+        ? [start, { ...removal(topology, node, 'Or remove it'), alternative: true }]
+        : [start];
+    }
+    case 'replaced':
+    case 'other-cluster':
+      return isRemovable(topology, node)
+        ? [removal(topology, node, 'Remove its old ID')]
+        : [
+            {
+              action: 'wait',
+              text: 'Resolve the other errors first, then check again',
+              command: `trib check ${seedsOf(topology)}`,
+            },
+          ];
+  }
+}
+
+function removal(topology: Topology, node: ClusterNode, text: string): Remedy {
+  return { action: 'run', text, command: `trib del-node ${seedsOf(topology)} ${argumentFor(node)}` };
+}
+
+/** False while slots or the keys of replicas depend on the node. */
+function isRemovable(topology: Topology, { id }: ClusterNode): boolean {
+  return (
+    replicasOf(topology, id).every(({ view }) => (view?.keyCount ?? 0) === 0) &&
+    viewsOf(topology).every((view) => (lineIn(view, id)?.slots.length ?? 0) === 0) &&
+    topology.nodes.every(({ migrating, importing }) =>
+      [...migrating, ...importing].every(({ nodeId }) => nodeId !== id),
+    )
+  );
+}

@@ -1,0 +1,46 @@
+/** Defines a remedy: one thing to do about a finding, as data. Pure. */
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
+
+export interface Remedy {
+  /**
+   * "run" and "wait" need only the command. The others need the operator: to "start" nodes, "connect" them, "list" further
+   * addresses, "save" a copy, or "inspect" and change a server.
+   */
+  readonly action: 'run' | 'wait' | 'start' | 'connect' | 'list' | 'save' | 'inspect';
+  /** A sentence without its full stop. */
+  readonly text: string;
+  /** Words in upper case, such as HOST:PORT, are for the operator to fill in. */
+  readonly command?: string;
+  /** What is lost by it: "the keys of slots 0-5460". */
+  readonly discards?: string;
+  /** True if it is only for the case that the remedy before it is not possible or not wanted. */
+  readonly alternative?: true;
+  /** IDs of the nodes that the operator has to act on. */
+  readonly nodes?: readonly string[];
+}
+
+/** The command is between backquotes, so that a view can highlight it. */
+export function describeRemedy({ text, command, discards }: Remedy): string {
+  const loss = discards === undefined ? '' : `, which discards ${discards}`;
+  return `${text}${loss}${command === undefined ? '' : `: \`${command}\``}.`;
+}
+
+export function describeRemedies(remedies: readonly Remedy[]): string {
+  return remedies.map(describeRemedy).join(' ');
+}
+
+/** The addresses with which another command finds the same nodes, as one argument. */
+export function seedsOf({ seed, listed = [] }: Topology): string {
+  return [seed, ...listed].map(formatAddress).join(',');
+}
+
+/** Names a node on a command line. */
+export function argumentFor(node: ClusterNode): string {
+  return hasAddress(node) ? nameOfNode(node) : node.id;
+}
+
+/** A command for a single server. */
+export function redisCli({ address }: ClusterNode, words: string): string {
+  return `redis-cli -h ${address.host} -p ${address.port} ${words}`;
+}

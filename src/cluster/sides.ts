@@ -1,0 +1,77 @@
+/** Finds groups of nodes that are apart, and the masters that would lose their keys if the groups joined. Pure. */
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { hasAllWritesOf, keysOf } from './copies.ts';
+import { isFailing, isSettled } from './merge.ts';
+import { isUp } from './node-state.ts';
+import { connectedGroups } from './separation.ts';
+import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
+
+/** Two masters that claim the same slots and do not exchange their claims. */
+export interface Rivals {
+  readonly winner: ClusterNode;
+  /** Deletes its keys of the slots when it learns of the winner's claim. */
+  readonly loser: ClusterNode;
+  readonly slots: SlotSet;
+  /** False if the winner is known to have all data of the loser. */
+  readonly losesData: boolean;
+}
+
+export interface Sides {
+  /** Groups without a working link between them, the one with the most masters first. One if all are connected. */
+  readonly partitions: readonly (readonly ClusterNode[])[];
+  /** Groups of nodes that know each other. */
+  readonly memberships: readonly (readonly ClusterNode[])[];
+  /** True if a node does not know another that answers. */
+  readonly hasForgotten: boolean;
+  readonly rivals: readonly Rivals[];
+}
+
+export function findSides(topology: Topology): Sides {
+  const nodes = topology.nodes.filter(isUp);
+  if (distinctViews(viewsOf(topology)).every((view) => nodes.every((node) => reaches({ view }, node))))
+    return { partitions: [nodes], memberships: [nodes], hasForgotten: false, rivals: [] };
+  const votes = (group: readonly ClusterNode[]): number =>
+    group.filter(({ slotCount }) => slotCount > 0).length;
+  return {
+    partitions: connectedGroups(nodes, (a, b) => reaches(a, b) || reaches(b, a)).sort(
+      (a, b) => votes(b) - votes(a) || b.length - a.length,
+    ),
+    memberships: connectedGroups(nodes, (a, b) => knows(a, b) && knows(b, a)),
+    hasForgotten: nodes.some((node) => nodes.some((other) => !knows(node, other))),
+    rivals: rivalsAmong(nodes),
+  };
+}
+
+/** The other nodes that learn of a change of this one. */
+export function peersOf(topology: Topology, node: ClusterNode): ClusterNode[] {
+  return topology.nodes.filter(
+    (other) => other.id !== node.id && isUp(other) && knows(other, node) && reaches(node, other),
+  );
+}
+
+function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
+  const line = view && lineIn(view, id);
+  return line !== undefined && isSettled(line);
+}
+
+/** Ignores the state of the link, which is down for a moment after each restart and MEET. */
+function reaches({ view }: Pick<ClusterNode, 'view'>, { id }: ClusterNode): boolean {
+  const line = view && lineIn(view, id);
+  return line !== undefined && isSettled(line) && !isFailing(line) && !line.flags.includes('noaddr');
+}
+
+function rivalsAmong(nodes: readonly ClusterNode[]): Rivals[] {
+  // Of two masters with the same epoch, the one with the smaller ID takes a new epoch.
+  const masters = nodes
+    .filter(({ slotCount }) => slotCount > 0)
+    .sort((a, b) => b.configEpoch - a.configEpoch || (a.id < b.id ? -1 : 1));
+  return masters.flatMap((winner, index) => {
+    const claimed = SlotSet.fromRanges(winner.slots);
+    return masters.slice(index + 1).flatMap((loser) => {
+      if (reaches(loser, winner) && knows(winner, loser)) return [];
+      const slots = new SlotSet([...SlotSet.fromRanges(loser.slots)].filter((slot) => claimed.has(slot)));
+      const losesData = keysOf(loser) > 0 && !hasAllWritesOf(winner, loser);
+      return slots.size === 0 ? [] : [{ winner, loser, slots, losesData }];
+    });
+  });
+}

@@ -1,0 +1,64 @@
+/** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
+import { infoNumber } from '../protocol/text/info.ts';
+import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
+
+/** Counters run since the start of a server, so a few attempts prove nothing. */
+const minAttempts = 3;
+
+export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[] {
+  const master = nodeById(topology, replica.masterId ?? '');
+  const reason = master && knownReason(topology, replica, master);
+  if (reason !== undefined) return [{ action: 'inspect', ...reason }];
+  return [
+    { action: 'wait', text: 'Wait for it', command: `trib wait ${seedsOf(topology)} --for replicas` },
+    { action: 'inspect', text: 'If this persists, see the log of the replica', alternative: true },
+  ];
+}
+
+function knownReason(
+  topology: Topology,
+  replica: ClusterNode,
+  master: ClusterNode,
+): Pick<Remedy, 'text' | 'command'> | undefined {
+  const info = master.view?.info ?? new Map<string, string>();
+  const settings = replica.view?.settings;
+  const password = master.view?.settings?.get('requirepass') ?? '';
+  const login = redisCli(replica, 'config set masterauth PASSWORD');
+  if (
+    password !== '' &&
+    settings !== undefined &&
+    !settings.get('masteruser') &&
+    settings.get('masterauth') !== password
+  )
+    return { text: 'Its masterauth is not the password of its master. Set it', command: login };
+  if (info.get('rdb_last_bgsave_status') === 'err')
+    return { text: 'The last snapshot of its master failed. Check the log, disk and memory of the master' };
+  const syncs = infoNumber(info, 'sync_full') ?? 0;
+  // Servers before Redis 7.4 lack this counter.
+  const drops = infoNumber(info, 'client_output_buffer_limit_disconnections');
+  const raise = redisCli(master, 'config set client-output-buffer-limit "replica BYTES 0 0"');
+  const started = `Its master has started ${syncs} full synchronizations`;
+  if (syncs >= minAttempts && (drops ?? 0) >= minAttempts - 1)
+    return {
+      text: `${started} and closed ${drops} connections at the output buffer limit. Raise it`,
+      command: raise,
+    };
+  if (syncs >= minAttempts * replicasOf(topology, master.id).length) {
+    return drops === undefined
+      ? {
+          text: `${started}. If that number grows, see its log, and raise repl-timeout or the output buffer limit`,
+          command: raise,
+        }
+      : {
+          text: `${started}. If that number grows, check repl-timeout, and the log, disk and memory of the replica`,
+        };
+  }
+  const isRefused =
+    replica.view?.replication.syncing === false &&
+    info.has('errorstat_WRONGPASS') &&
+    settings?.get('masterauth') !== '';
+  return isRefused
+    ? { text: 'Its master has refused logins. Check masteruser and masterauth', command: login }
+    : undefined;
+}

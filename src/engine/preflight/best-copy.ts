@@ -1,0 +1,35 @@
+/** Refuses plans that discard the best copy of some keys, unless the operator allows it. Pure. */
+import { describeState } from '../../cluster/node-state.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
+import { type DataLoss, findDataLoss, mayDiscardKeys } from '../../plan/data-loss.ts';
+import { describeStep } from '../../plan/plan.ts';
+import type { Objection, Rule } from './facts.ts';
+
+export const bestCopyRule: Rule = {
+  name: 'best-copy',
+  holds: 'No step discards the best copy of any keys.',
+  judge({ plan, topology, options }) {
+    if (!mayDiscardKeys(plan)) return undefined;
+    const remedy = `To see the copies and how to keep them: \`trib check ${seedsOf(topology)}\`. To discard the keys, add --allow-data-loss.`;
+    return findDataLoss(plan, topology).map((loss): Objection => {
+      const message = describeLoss(loss, topology);
+      return options.allowDataLoss === true
+        ? { outcome: 'warning', message }
+        : { outcome: 'refused', message, remedy };
+    });
+  },
+};
+
+function describeLoss({ step, node, keys }: DataLoss, topology: Topology): string {
+  const what =
+    keys === undefined
+      ? `the keys of ${nameOfNode(node)}, which ${describeState(topology, node)}`
+      : `${counted(keys, 'key')} that ${nameOfNode(node)} has`;
+  const doing =
+    step.kind === 'reconnect'
+      ? 'join masters that claim the same slots, or have lost their data'
+      : describeStep(step);
+  return `The plan discards ${what}: it would ${doing}.`;
+}

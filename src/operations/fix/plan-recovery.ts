@@ -1,0 +1,92 @@
+/** Plans the first part of a repair, which gives each shard a master with its data and reconnects the nodes. Pure. */
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/node-state.ts';
+import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/recovery.ts';
+import { isCutOff } from '../../cluster/separation.ts';
+import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { refTo, type Step } from '../../plan/plan.ts';
+
+/** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
+export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
+  const reason = whyNotRecover(topology, recovery, withUnreachable);
+  if (reason !== undefined) throw new TribError('unsafe', reason, { hint: explain(findProblems(topology)) });
+}
+
+function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: boolean): string | undefined {
+  const { outages, isPartitioned } = recovery;
+  const running = outages.flatMap(({ decision }) => (decision.action === 'wait' ? [decision.node] : []));
+  const refusing = running.find(({ refusal }) => refusal !== undefined);
+  if (refusing !== undefined)
+    return `${nameOfNode(refusing)} ${describeState(topology, refusing)}. A repair without it could lose its keys.`;
+  const silent = outages.flatMap((outage) =>
+    replacesUnreachable(topology, outage) ? (outage.master ?? []) : [],
+  );
+  if (silent.length > 0 && !withUnreachable) {
+    const others = topology.nodes.filter(({ view }) => view === undefined);
+    return isCutOff(topology)
+      ? `${nameOfNode({ address: topology.seed })} cannot reach any of the ${others.length} other nodes (${namesOf(others)}).`
+      : `These masters are unreachable and may hold the only copy of some keys: ${namesOf(silent)}.`;
+  }
+  for (const node of running) {
+    const peer = peerConnectedTo(topology, node);
+    if (peer !== undefined)
+      return `${nameOfNode(node)} does not answer trib, but ${nameOfNode(peer)} is connected to it. Reassigning its slots would lose their keys.`;
+  }
+  if (isPartitioned) return 'The nodes cannot agree on a repair while the network separates them.';
+  const hasMaster = topology.nodes.some((node) => isUp(node) && node.role === 'master');
+  return hasMaster || outages.some((outage) => successorIn(outage) !== undefined)
+    ? undefined
+    : 'No master answers, so slots cannot be assigned.';
+}
+
+/** The replica to promote. A shard that is given up keeps its slots if it has a replica, though an empty one. */
+function successorIn({ decision, copies }: Outage): ClusterNode | undefined {
+  if (decision.action === 'give-up') return copies.find(({ masterId }) => masterId === decision.master.id);
+  return 'heir' in decision ? decision.heir : undefined;
+}
+
+/** Empty if only slots are left to repair. */
+export function recoverySteps(topology: Topology, { outages, rehomings, reconnect }: Recovery): Step[] {
+  const nodes = topology.nodes.filter(isUp).map(refTo);
+  const [promotions, adoptions, notices, removals]: [Step[], Step[], Step[], Step[]] = [[], [], [], []];
+  for (const outage of outages) {
+    const successor = successorIn(outage);
+    if (successor === undefined) continue;
+    const { master, decision } = outage;
+    const [node, slots] = [refTo(successor), outage.slots.ranges()];
+    const members = nodes.filter(({ id }) => id !== node.id);
+    if (master !== undefined && decision.action !== 'adopt') {
+      // An election needs a majority, and fails within two node timeouts of another one.
+      promotions.push({ kind: 'failover', replica: node, master: refTo(master), way: 'takeover' });
+      if (members.length > 0) notices.push({ kind: 'announce-slots', owner: node, slots, nodes: members });
+      continue;
+    }
+    adoptions.push({ kind: 'adopt', node, slots, members });
+    if (master !== undefined && stateOf(topology, master) === 'replaced')
+      removals.push({
+        kind: 'forget',
+        id: master.id,
+        name: `the old node ID ${master.id.slice(0, 8)}`,
+        nodes: [node, ...members],
+      });
+  }
+  const meeting: Step = { kind: 'reconnect', nodes, ...(reconnect === 'forgotten' && { forgotten: true }) };
+  return [
+    // Promote first: a replica that finds its empty master copies it.
+    ...promotions,
+    ...(reconnect === undefined ? [] : [meeting]),
+    ...notices,
+    ...adoptions,
+    ...rehomings.map(
+      ({ replica, master }): Step => ({
+        kind: 'replicate',
+        node: refTo(replica),
+        master: refTo(master),
+        formerMasterId: replica.masterId ?? '',
+      }),
+    ),
+    ...removals,
+  ];
+}

@@ -1,0 +1,38 @@
+/** Keeps the later rounds of a repair within what the operator approved with its first plan. Pure. */
+import { planRecovery } from '../../cluster/recovery.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
+import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+
+/** Slots that no master serves and no copy will: the repair assigns them anew. */
+export function slotsToAssign(topology: Topology): SlotSet {
+  const kept = SlotSet.fromRanges(answeringMasters(topology).flatMap(({ slots }) => slots));
+  for (const { decision, slots } of planRecovery(topology).outages)
+    if ('heir' in decision) kept.addAll(slots);
+  return new SlotSet(Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !kept.has(slot)));
+}
+
+/**
+ * Throws a TribError ("unsafe") if a later plan replaces a master, or assigns slots that had a master or a copy in the
+ * `approved` cluster.
+ */
+export function refuseEscalation(plan: Plan, approved: Topology, now: Topology): void {
+  const goesFurther = (step: Step): boolean => {
+    if (step.kind !== 'take-slots') return step.kind === 'failover' || step.kind === 'adopt';
+    const assignable = slotsToAssign(approved);
+    return [...SlotSet.fromRanges(step.slots)].some((slot) => !assignable.has(slot));
+  };
+  const step = plan.steps.find(goesFurther);
+  if (step === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `The cluster changed during the repair. The next step was not approved: ${describeStep(step)}.`,
+    {
+      hint: `See what has happened: trib check ${seedsOf(now)}`,
+    },
+  );
+}

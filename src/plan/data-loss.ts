@@ -1,0 +1,155 @@
+/** Finds the keys that a plan discards: those that a reachable node has, and no remaining node would have. Pure. */
+import { hasForeignData, keysIn, keysLost, keysOf, rootOf } from '../cluster/copies.ts';
+import { isGone, isUp } from '../cluster/node-state.ts';
+import { planRecovery, type Recovery, strandedKeys } from '../cluster/recovery.ts';
+import { type ClusterNode, nodeById, type Topology } from '../cluster/topology.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Plan, Step } from './plan.ts';
+
+export interface DataLoss {
+  readonly step: Step;
+  /** The node that has the keys. */
+  readonly node: ClusterNode;
+  /** Undefined if the node runs but cannot be asked. */
+  readonly keys: number | undefined;
+}
+
+type Loss = Omit<DataLoss, 'step'>;
+
+const discarding = [
+  'failover',
+  'adopt',
+  'take-slots',
+  'assign-slots',
+  'reset',
+  'replicate',
+  'take-over',
+  'meet',
+  'join',
+  'reconnect',
+] as const;
+
+type DiscardingStep = Extract<Step, { readonly kind: (typeof discarding)[number] }>;
+
+function isDiscarding(step: Step): step is DiscardingStep {
+  return discarding.some((kind) => kind === step.kind);
+}
+
+/** The nodes of a new cluster are empty. */
+export function mayDiscardKeys({ operation, steps }: Plan): boolean {
+  return operation !== 'create' && steps.some(isDiscarding);
+}
+
+/** One entry for each node that loses keys, with the first step that causes it. */
+export function findDataLoss({ steps }: Plan, topology: Topology): DataLoss[] {
+  const recovery = planRecovery(topology);
+  const byNode = new Map<string, DataLoss>();
+  for (const step of steps.filter(isDiscarding))
+    for (const loss of lossesOf(step, steps, topology, recovery))
+      if (loss.keys !== 0 && !byNode.has(loss.node.id)) byNode.set(loss.node.id, { step, ...loss });
+  return [...byNode.values()];
+}
+
+function lossesOf(
+  step: DiscardingStep,
+  steps: readonly Step[],
+  topology: Topology,
+  recovery: Recovery,
+): Loss[] {
+  switch (step.kind) {
+    case 'failover':
+      // A master hands over only to a replica that has all its writes.
+      return step.way === 'manual' ? [] : byPromotion(step.replica.id, topology, recovery);
+    case 'adopt':
+    case 'take-slots':
+    case 'assign-slots':
+      return byAssignment(step.node.id, SlotSet.fromRanges(step.slots), recovery);
+    case 'reset':
+    case 'replicate':
+    case 'take-over':
+      return byOverwriting(step.node.id, steps, topology, recovery);
+    case 'meet':
+    case 'join':
+    case 'reconnect':
+      return byMeeting(step.kind === 'reconnect', recovery);
+  }
+}
+
+/** The master and the other replicas copy the promoted one. Reports the greatest loss, as they have the same keys. */
+function byPromotion(id: string, topology: Topology, { outages }: Recovery): Loss[] {
+  const heir = nodeById(topology, id);
+  if (heir?.role !== 'replica') return [];
+  const master = rootOf(topology, heir);
+  const outage = outages.find((one) => one.master === master);
+  const isForeign = hasForeignData(topology, heir);
+  const shard = topology.nodes.filter((node) => rootOf(topology, node) === master);
+  // A master that is up and has lost nothing is the best copy: other replicas may have keys that it has deleted.
+  const others =
+    outage === undefined && master !== undefined && isUp(master)
+      ? [master]
+      : [...shard, ...(outage?.copies ?? [])];
+  const losses = others
+    .filter((node) => node !== heir && !isGone(topology, node) && !hasForeignData(topology, node))
+    .map((node): Loss => {
+      if (!isUp(node))
+        return {
+          node,
+          keys: isForeign || (keysOf(heir) === 0 && heir.view?.masterLinkUp !== true) ? undefined : 0,
+        };
+      const hasDiverged = node === master && outage !== undefined;
+      return { node, keys: isForeign || hasDiverged ? keysOf(node) : keysLost(heir, node) };
+    });
+  return greatest(losses);
+}
+
+function greatest(losses: readonly Loss[]): Loss[] {
+  return losses
+    .filter(({ keys }) => keys !== 0)
+    .sort((a, b) => (b.keys ?? 0) - (a.keys ?? 0))
+    .slice(0, 1);
+}
+
+function byAssignment(takerId: string, assigned: SlotSet, { outages }: Recovery): Loss[] {
+  return outages
+    .filter(({ slots }) => [...assigned].some((slot) => slots.has(slot)))
+    .flatMap(({ decision, copies, slots }): Loss[] => {
+      if (decision.action === 'wait') return [{ node: decision.node, keys: undefined }];
+      const taker = copies.find(({ id }) => id === takerId);
+      return greatest(
+        copies.map((node) => ({
+          node,
+          keys: taker === undefined ? keysIn(node, slots) || keysOf(node) : keysLost(taker, node),
+        })),
+      );
+    });
+}
+
+/** Servers refuse to reset or demote a master with keys, but not a replica. */
+function byOverwriting(
+  id: string,
+  steps: readonly Step[],
+  topology: Topology,
+  { outages }: Recovery,
+): Loss[] {
+  const node = nodeById(topology, id);
+  if (node?.role !== 'replica') return [];
+  const outage = outages.find(({ copies }) => copies.includes(node));
+  if (outage === undefined) return [{ node, keys: strandedKeys(topology, node) }];
+  const overwritten = steps.flatMap((step) =>
+    step.kind === 'reset' || step.kind === 'replicate' || step.kind === 'take-over' ? [step.node.id] : [],
+  );
+  const remaining = outage.copies.filter((copy) => !overwritten.includes(copy.id));
+  return [{ node, keys: Math.min(keysOf(node), ...remaining.map((copy) => keysLost(copy, node))) }];
+}
+
+/** `reconnects`: replicas find their masters again, and copy those that have lost data. */
+function byMeeting(reconnects: boolean, { rivals, outages }: Recovery): Loss[] {
+  return [
+    ...rivals.filter(({ losesData }) => losesData).map(({ loser }) => ({ node: loser, keys: keysOf(loser) })),
+    ...outages.flatMap(({ decision, master }) =>
+      reconnects && decision.action === 'save' && master !== undefined && isUp(master)
+        ? [{ node: decision.node, keys: keysLost(master, decision.node) }]
+        : [],
+    ),
+  ];
+}

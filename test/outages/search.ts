@@ -1,0 +1,197 @@
+/** Causes one to three faults, then does what `trib check` says until the cluster is healthy, and counts the keys. */
+import { seededRandom } from '../../src/core/random.ts';
+import type { Finding, Remedy } from '../../src/index.ts';
+import { type Advisor, libraryAdvisor, programAdvisor } from './advisor.ts';
+import { injectedError, Scene } from './scene.ts';
+
+export interface Outcome {
+  /** Empty if every demand holds. */
+  readonly violations: readonly string[];
+  readonly log: readonly string[];
+  readonly rounds: number;
+  readonly commands: number;
+  readonly keys: number;
+  /** Keys that are not served, on nodes that trib told the operator to save. */
+  readonly saved: number;
+}
+
+/** Rounds in which trib asks nothing of the operator, and rounds in all. */
+const maxOwnRounds = 3;
+const maxRounds = 8;
+
+/** `program`: a real server; undefined for bundled nodes. */
+export async function searchOutage(
+  seed: number,
+  program?: string,
+  advisor = program === undefined ? libraryAdvisor() : programAdvisor,
+): Promise<Outcome> {
+  const random = seededRandom(seed);
+  const scene = await Scene.start(random, program);
+  try {
+    await scene.write();
+    for (let faults = 1 + random.below(3); faults > 0; faults--) {
+      await scene.write();
+      await scene.strike();
+      await scene.pass(scene.pick([200, 200, 3000]));
+    }
+    // Real servers do not stand still between the advice and the command, so let their elections end first.
+    if (!scene.isSimulated) await scene.pass(4000);
+    return await new Operator(scene, advisor).repair();
+  } finally {
+    await scene.cluster.stop();
+  }
+}
+
+class Operator {
+  readonly #scene: Scene;
+  readonly #advisor: Advisor;
+  readonly #violations: string[] = [];
+  readonly #saved = new Set<string>();
+  readonly #failed = new Set<string>();
+  #seeds: string;
+  #commands = 0;
+
+  constructor(scene: Scene, advisor: Advisor) {
+    this.#scene = scene;
+    this.#advisor = advisor;
+    this.#seeds = scene.pick(scene.running).address;
+  }
+
+  async repair(): Promise<Outcome> {
+    const scene = this.#scene;
+    const held = new Set((await Promise.all(scene.running.map((node) => scene.keysOn(node)))).flat());
+    const rounds = await this.#untilHealthy();
+    const keys = [...held];
+    const served = await Promise.all(keys.map((key) => scene.isServed(key)));
+    const missing = keys.filter((_, index) => !served[index]);
+    const lost = missing.filter((key) => !this.#saved.has(key));
+    if (lost.length > 0)
+      this.#violations.push(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
+    return {
+      violations: this.#violations,
+      log: scene.log,
+      rounds,
+      commands: this.#commands,
+      keys: held.size,
+      saved: missing.length - lost.length,
+    };
+  }
+
+  async #untilHealthy(): Promise<number> {
+    const scene = this.#scene;
+    for (let rounds = 0, ownRounds = 0; ; rounds++) {
+      const findings = await this.#check();
+      const problems = findings.filter(
+        ({ kind, severity }) =>
+          severity === 'error' || ['not-serving', 'replica-without-master', 'misplaced-keys'].includes(kind),
+      );
+      if (problems.length === 0) {
+        await this.#follow(
+          findings.flatMap(({ remedies = [] }) => remedies.filter(({ action }) => action === 'save')),
+        );
+        return rounds;
+      }
+      if (ownRounds === maxOwnRounds || rounds === maxRounds) {
+        this.#violations.push(`not healthy after ${rounds} rounds`);
+        return rounds;
+      }
+      if (!(await this.#follow(problems.flatMap(({ remedies = [] }) => remedies)))) ownRounds++;
+      await scene.pass(3000);
+    }
+  }
+
+  /** Gives trib the addresses of all nodes if it asks for more, or the first does not lead to the cluster. */
+  async #check(): Promise<readonly Finding[]> {
+    const scene = this.#scene;
+    const findings = await this.#advisor.check(scene, this.#seeds);
+    const all = scene.cluster.nodes.map(({ address }) => address).join();
+    const wantsMore =
+      findings?.some(
+        ({ kind, remedies = [] }) =>
+          kind === 'not-in-cluster' || remedies.some(({ action }) => action === 'list'),
+      ) ?? true;
+    if (wantsMore && this.#seeds !== all) {
+      this.#seeds = all;
+      return this.#check();
+    }
+    if (findings === undefined) {
+      if (scene.loading.size === 0) throw new Error(`check fails:\n${scene.log.join('\n')}`);
+      await scene.finishLoading();
+      await scene.pass(1000);
+      return this.#check();
+    }
+    scene.log.push(`check ${this.#seeds === all ? 'all' : this.#seeds}`);
+    for (const { kind, causedBy, message, cure = '' } of findings)
+      if (causedBy === undefined && kind !== 'master-without-replica')
+        scene.log.push(`  ${message} -> ${cure}`);
+    return findings;
+  }
+
+  /** Returns true if trib asked for an action or a decision. */
+  async #follow(remedies: readonly Remedy[]): Promise<boolean> {
+    const ran = new Set<string>();
+    let [wasAsked, isDone] = [false, false];
+    for (const remedy of remedies) {
+      const { action, command, alternative, discards } = remedy;
+      if ((alternative && isDone) || (command !== undefined && ran.has(command))) continue;
+      if (command !== undefined) ran.add(command);
+      if (
+        command?.startsWith('trib ') &&
+        !command.startsWith('trib check') &&
+        (action === 'run' || action === 'wait')
+      ) {
+        // After an error, an operator checks again.
+        if (!(await this.#run(command))) return true;
+        isDone = true;
+        wasAsked ||= discards !== undefined;
+      } else {
+        isDone = await this.#act(remedy);
+        wasAsked ||= action !== 'wait' || remedy.nodes !== undefined;
+      }
+    }
+    return wasAsked;
+  }
+
+  async #run(command: string): Promise<boolean> {
+    if (this.#failed.has(command)) this.#violations.push(`advised again: ${command}`);
+    this.#commands++;
+    const error = await this.#advisor.run(this.#scene, command.split(' ').slice(1));
+    this.#scene.log.push(`$ ${command}: ${error ?? 'done'}`);
+    // The injected failure passes, so the same command is the right advice after it.
+    if (error !== undefined && !error.includes(injectedError)) {
+      this.#failed.add(command);
+      this.#violations.push(`failed: ${command}`);
+    }
+    return error === undefined;
+  }
+
+  /** Returns false if it is not possible. */
+  async #act({ action, text, nodes: ids }: Remedy): Promise<boolean> {
+    const scene = this.#scene;
+    const named = [...text.matchAll(/127\.0\.0\.1:\d+/g)].flatMap(([name]) =>
+      scene.cluster.nodes.filter(({ address }) => address === name),
+    );
+    switch (action) {
+      case 'start': {
+        const node = ['data', 'no data'].flatMap((fate) =>
+          named.filter((one) => scene.fates.get(one) === fate),
+        )[0];
+        if (node === undefined) return false;
+        if (!node.isRunning) await node.restart({ data: scene.fates.get(node) === 'data' });
+        scene.log.push(`started ${node.address}`);
+        return true;
+      }
+      case 'save':
+        for (const node of named) for (const key of await scene.keysOn(node)) this.#saved.add(key);
+        return true;
+      case 'connect':
+        scene.cluster.reconnect();
+        return true;
+      case 'wait':
+        if (ids !== undefined) await scene.finishLoading();
+        return true;
+      default:
+        return false;
+    }
+  }
+}
