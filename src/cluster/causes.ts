@@ -3,12 +3,12 @@
  * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
  */
 import { counted } from '../core/counted.ts';
-import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasSynced, keysLost, keysOf } from './copies.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
 import { describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
-import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
+import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { isCutOff } from './separation.ts';
 import {
@@ -35,14 +35,18 @@ export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
 }
 
 /** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
-export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
+function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
+  return needsOperator(topology, recovery) ? undefined : fixLine(topology, recovery);
+}
+
+function needsOperator(topology: Topology, recovery: Recovery): boolean {
   const { outages, rivals, rehomings, isPartitioned } = recovery;
-  const needsOperator =
+  return (
     isPartitioned ||
     rivals.some(({ losesData }) => losesData) ||
     outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
-    rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0);
-  return needsOperator ? undefined : fixLine(topology, recovery);
+    rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
+  );
 }
 
 function fixLine(topology: Topology, { outages }: Recovery): string {
@@ -53,12 +57,7 @@ function fixLine(topology: Topology, { outages }: Recovery): string {
 /** Advises `trib fix` if it would run. */
 export function fixRemedy(topology: Topology, recovery: Recovery, text: string): Remedy {
   const command = fixCommand(topology, recovery);
-  if (command !== undefined) return { action: 'run', text, command };
-  return {
-    action: 'wait',
-    text: 'Resolve the other errors first, then check again',
-    command: `trib check ${seedsOf(topology)}`,
-  };
+  return command === undefined ? checkAgain(topology) : { action: 'run', text, command };
 }
 
 function lossyFix(topology: Topology, recovery: Recovery, text: string, discards: string): Remedy {
@@ -223,15 +222,21 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
         : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others`;
     remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
   }
-  if (recovery.isPartitioned || recovery.outages.some(({ decision }) => decision.action === 'wait'))
-    return remedies.length > 0 ? remedies : [fixRemedy(topology, recovery, 'Repair the cluster')];
-  const lost = recovery.outages.flatMap(({ decision, slots }) =>
-    decision.action === 'give-up' ? slots.ranges() : [],
-  );
+  const lost = recovery.outages.filter(({ decision }) => decision.action === 'give-up');
+  const isRefused = needsOperator(topology, {
+    ...recovery,
+    outages: recovery.outages.filter((outage) => !lost.includes(outage)),
+  });
+  // One command gives up all these shards, so it comes after the attempts to start each.
+  if (isRefused || lost.at(-1)?.master !== master)
+    return remedies.length > 0 ? remedies : [checkAgain(topology)];
   const giveUp: Remedy = {
     action: 'run',
-    text: 'If the data is gone for good, serve the slots without it',
-    discards: `the keys of slots ${formatRanges(lost, ',')}`,
+    text:
+      lost.length === 1
+        ? 'If the data is gone for good, serve the slots without it'
+        : `If the data of all ${lost.length} shards is gone for good, serve their slots without it`,
+    discards: `the keys of slots ${formatRanges(SlotSet.fromRanges(lost.flatMap(({ slots }) => slots.ranges())).ranges(), ',')}`,
     command: fixLine(topology, recovery),
   };
   return [...remedies, remedies.length === 0 ? giveUp : { ...giveUp, alternative: true }];

@@ -3,6 +3,7 @@
  * compared, never known. Pure.
  */
 
+import { compareUsers, nameUsers } from './acl-users.ts';
 import type { Finding } from './health.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
@@ -27,6 +28,7 @@ export function findDrift(topology: Topology): Finding[] {
   return [
     ...comparedSettings.flatMap((name) => differing(name, asked, seedsOf(topology))),
     ...differingPasswords(asked),
+    ...differingUsers(topology.nodes),
     ...mixedVersions(answeringNodes(topology)),
   ];
 }
@@ -76,6 +78,43 @@ function differingPasswords(nodes: readonly ClusterNode[]): Finding[] {
     );
   }
   return found;
+}
+
+/** Compares each user with its definition on the first node that has it enabled. */
+function differingUsers(all: readonly ClusterNode[]): Finding[] {
+  const kinds = [
+    ...grouped(
+      all,
+      ({ view }) => view?.users && `${view.version} ${view.isBundled} ${[...view.users].join('\n')}`,
+    ).values(),
+  ];
+  const remedies: Remedy[] = [
+    { action: 'inspect', text: 'Give every node the same users: ACL SETUSER is not replicated' },
+  ];
+  const compared = new Set<string>();
+  return kinds.flatMap((models) => {
+    const model = models[0]?.view;
+    const wanted = new Map(
+      [...(model?.users ?? [])].filter(([name, rules]) => rules.includes('on') && !compared.has(name)),
+    );
+    for (const name of wanted.keys()) compared.add(name);
+    return kinds.flatMap((nodes) => {
+      const view = nodes[0]?.view;
+      const isSameServer = view?.version === model?.version && view?.isBundled === model?.isBundled;
+      const { missing, different } = compareUsers(wanted, view?.users ?? wanted, isSameServer);
+      // A different requirepass has a finding of its own.
+      const changed = different.filter(
+        (name) =>
+          name !== 'default' || view?.settings?.get('requirepass') === model?.settings?.get('requirepass'),
+      );
+      return [
+        ...(missing.length === 0 ? [] : [`${nameUsers(missing)}: missing on ${namesOf(nodes)}.`]),
+        ...(changed.length === 0
+          ? []
+          : [`${nameUsers(changed)}: different on ${namesOf(nodes)} than on ${namesOf(models)}.`]),
+      ].map((message) => ({ ...drift(message, nodes), remedies }));
+    });
+  });
 }
 
 function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {

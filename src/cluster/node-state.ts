@@ -33,6 +33,10 @@ export function isUp({ view, refusal }: ClusterNode): boolean {
   return view !== undefined && refusal === undefined;
 }
 
+export function loadingMasters({ nodes }: Topology): ClusterNode[] {
+  return nodes.filter(({ role, refusal }) => role === 'master' && refusal === 'loading');
+}
+
 /** True if nothing shows that the node still runs. */
 export function isGone(topology: Topology, node: ClusterNode): boolean {
   return ['down', 'replaced', 'other-cluster'].includes(stateOf(topology, node));

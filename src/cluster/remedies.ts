@@ -193,25 +193,28 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
     }
     case 'replaced':
     case 'other-cluster':
-      return isRemovable(topology, node)
-        ? [removal(topology, node, 'Remove its old ID')]
-        : [
-            {
-              action: 'wait',
-              text: 'Resolve the other errors first, then check again',
-              command: `trib check ${seedsOf(topology)}`,
-            },
-          ];
+      return [
+        isRemovable(topology, node) ? removal(topology, node, 'Remove its old ID') : checkAgain(topology),
+      ];
   }
+}
+
+export function checkAgain(topology: Topology): Remedy {
+  return {
+    action: 'wait',
+    text: 'Resolve the other errors first, then check again',
+    command: `trib check ${seedsOf(topology)}`,
+  };
 }
 
 function removal(topology: Topology, node: ClusterNode, text: string): Remedy {
   return { action: 'run', text, command: `trib del-node ${seedsOf(topology)} ${argumentFor(node)}` };
 }
 
-/** False while slots or the keys of replicas depend on the node. */
+/** False while slots or the keys of replicas depend on the node, or a node that is loading could not forget it. */
 function isRemovable(topology: Topology, { id }: ClusterNode): boolean {
   return (
+    topology.nodes.every(({ refusal }) => refusal === undefined) &&
     replicasOf(topology, id).every(({ view }) => (view?.keyCount ?? 0) === 0) &&
     viewsOf(topology).every((view) => (lineIn(view, id)?.slots.length ?? 0) === 0) &&
     topology.nodes.every(({ migrating, importing }) =>

@@ -9,6 +9,7 @@ import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
+import type { Users } from './acl-users.ts';
 import type { MeasuredMigration } from './migrations.ts';
 
 /** What one node reported. */
@@ -44,6 +45,8 @@ export interface NodeView {
   readonly zone: string;
   /** Settings that should be the same on all nodes, if they were queried. Passwords are replaced by numbers. */
   readonly settings: ReadonlyMap<string, string> | undefined;
+  /** Its ACL users, queried together with the settings. */
+  readonly users?: Users | undefined;
   /** Its INFO, queried together with the settings. */
   readonly info?: InfoFields | undefined;
   /** Atomic slot migrations in progress, if they were queried and the server supports them. */

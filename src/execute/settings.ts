@@ -2,7 +2,9 @@
  * Queries the settings that should be the same on all nodes, and those that decide whether a node accepts writes.
  * Passwords are replaced by numbers, which suffice to compare them.
  */
+
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
+import { parseUsers, type Users } from '../cluster/acl-users.ts';
 import { comparedSettings, secretSettings } from '../cluster/drift.ts';
 import { writeSettings } from '../cluster/refused-writes.ts';
 
@@ -32,4 +34,13 @@ function numberOf(secret: Buffer): string {
   if (secret.length === 0) return '';
   const known = secrets.findIndex((other) => other.equals(secret));
   return `secret ${known < 0 ? secrets.push(secret) - 1 : known}`;
+}
+
+export const usersQuestion: Command = ['ACL', 'LIST'];
+
+/** Undefined if ACL LIST is denied. Hashes of passwords are replaced by numbers too. */
+export function usersOf(reply: Reply | undefined): Users | undefined {
+  if (!Array.isArray(reply)) return undefined;
+  const masked = (hash: string): string => `#${numberOf(Buffer.from(hash)).replace(' ', '-')}`;
+  return parseUsers(reply.map((line) => String(line).replace(/#[0-9a-f]{64}/g, masked)));
 }

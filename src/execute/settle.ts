@@ -3,7 +3,9 @@
  * about slots, and every master serves clients: a new node, for example, is not known everywhere at once. Changes
  * nothing.
  */
+
 import { isSettled } from '../cluster/merge.ts';
+import { describeState, loadingMasters } from '../cluster/node-state.ts';
 import {
   allAgreeAboutSlots,
   distinctViews,
@@ -18,6 +20,7 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { TribEvent } from './events.ts';
 import type { Tools } from './options.ts';
 import { survey } from './survey.ts';
+import { maxLoadingMs } from './survey-at-rest.ts';
 
 /** Changes propagate within one or two node timeouts; a longer disagreement does not resolve itself. */
 const usualTimeoutMs = 10_000;
@@ -35,7 +38,8 @@ export async function* surveySettled(
     const topology = await survey(pool, seeds);
     const unsettled = temporaryConditions(topology);
     const [example] = unsettled;
-    if (example === undefined || clock.monotonicMs() > deadlineMs) return topology;
+    const extraMs = loadingMasters(topology).length > 0 ? maxLoadingMs : 0;
+    if (example === undefined || clock.monotonicMs() > deadlineMs + extraMs) return topology;
     yield { type: 'waiting', missing: unsettled.length, example };
     await delay(clock, pauseMs);
   }
@@ -70,6 +74,8 @@ export function temporaryConditions(topology: Topology): string[] {
       if (node.view?.state === 'fail') unsettled.push(`${nameOfNode(node)} does not serve clients yet`);
     }
   }
+  for (const node of loadingMasters(topology))
+    unsettled.push(`${nameOfNode(node)} ${describeState(topology, node)}`);
   if (!allAgreeAboutSlots(views)) unsettled.push('the nodes disagree about the owners of slots');
   return unsettled;
 }

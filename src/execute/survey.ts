@@ -28,7 +28,7 @@ import {
   versionText,
 } from '../protocol/text/server-replies.ts';
 import { ownLineOf } from './cluster-nodes.ts';
-import { settingsOf, settingsQuestions } from './settings.ts';
+import { settingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 import { askMigrations, migrationQuestions, readMigrations } from './survey-migrations.ts';
 import {
   loadedPercentIn,
@@ -225,7 +225,7 @@ export async function askNode(
 ): Promise<NodeView> {
   const forMigrations = migrationQuestions(migrationsOf);
   const basics = settings ? questionsWithSettings : questions;
-  const asked = [...basics, ...forMigrations, ...(settings ? settingsQuestions : [])];
+  const asked = [...basics, ...forMigrations, ...(settings ? [...settingsQuestions, usersQuestion] : [])];
   const bound = timeoutMs === undefined ? {} : { timeoutMs };
   const answers = await pool.at(address).pipeline(asked, { repeatable: true, ...bound });
   const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
@@ -260,7 +260,8 @@ export async function askNode(
     runId: info.get('run_id'),
     ...(isBundledNode(info) && { isBundled: true as const }),
     zone: info.get('availability_zone') ?? '',
-    settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length)) : undefined,
+    settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length, -1)) : undefined,
+    users: settings ? usersOf(answers.at(-1)) : undefined,
     info: settings ? info : undefined,
     migrations:
       forMigrations.length === 0 || migrationsOf === undefined

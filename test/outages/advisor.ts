@@ -115,7 +115,7 @@ function begin(
 }
 
 /** Longer timers are timeouts of replies. */
-const maxPauseMs = 499;
+const maxPauseMs = 500;
 
 /** A clock whose time passes only while trib pauses, and then at once, for the cluster too. */
 function hastyClock(pass: (ms: number) => Promise<void>): Clock {
@@ -126,10 +126,12 @@ function hastyClock(pass: (ms: number) => Promise<void>): Clock {
     monotonicMs: () => nowMs,
     after(delayMs, fn) {
       if (delayMs > maxPauseMs) return systemClock.after(delayMs, fn);
-      const dueMs = nowMs + Math.max(delayMs, 49);
+      // Polls cost most of the processor time, so they become rarer during a long wait.
+      const dueMs = nowMs + Math.max(delayMs, Math.min(1000, 99 + nowMs / 3));
       let isCancelled = false;
       queue = queue.then(async () => {
-        await nextTurn();
+        // A reply that is on its way cancels its timeout.
+        for (let turn = 0; turn < 4; turn++) await nextTurn();
         if (isCancelled) return;
         if (dueMs > nowMs) await pass(Math.ceil(dueMs - nowMs));
         nowMs = Math.max(nowMs, dueMs);

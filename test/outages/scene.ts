@@ -65,7 +65,7 @@ export class Scene {
     this.#writes++;
     const masters = this.cluster.masters.filter((node) => !this.loading.has(node));
     const writes = masters.flatMap((node) =>
-      keys.filter((key) => claims(node, key)).map((key) => node.call('SET', key, valueFor(key))),
+      claimedBy(node, keys).map((key) => node.call('SET', key, valueFor(key))),
     );
     await Promise.allSettled(writes);
     await this.pass(100);
@@ -112,9 +112,8 @@ function valueFor(key: string): string {
   return key.padEnd(1100, '.');
 }
 
-function claims({ slots }: TestNode, key: string): boolean {
-  const slot = keySlot(key);
-  return slots.some(({ first, last }) => first <= slot && slot <= last);
+function claimedBy({ slots }: TestNode, keys: readonly string[]): string[] {
+  return keys.filter((key) => slots.some(({ first, last }) => first <= keySlot(key) && keySlot(key) <= last));
 }
 
 /** Returns details for the log, or undefined if it does not apply. */
@@ -144,8 +143,15 @@ const faults: Record<string, Fault> = {
     return data ? 'with data' : 'without data';
   },
   async load(scene, node) {
-    if (scene.isSimulated) node.refuse('loading');
-    else {
+    if (scene.isSimulated) {
+      node.refuse('loading');
+      // As Redis 7.0 does.
+      node.failNext(
+        'CLUSTER NODES',
+        'LOADING Redis is loading the dataset in memory',
+        Number.POSITIVE_INFINITY,
+      );
+    } else {
       await node.call('CONFIG', 'SET', 'key-load-delay', 700_000);
       connect(node.port, node.host)
         .on('error', () => {})
@@ -168,7 +174,7 @@ const faults: Record<string, Fault> = {
     return way;
   },
   async 'half-move a slot'(scene, node) {
-    const key = scene.pick((await scene.keysOn(node)).filter((one) => claims(node, one)).sort());
+    const key = scene.pick(claimedBy(node, await scene.keysOn(node)).sort());
     const target = scene.pick(scene.cluster.masters.filter((other) => other !== node));
     await scene.cluster.openSlot(key, target, { moved: [key] });
     return `${keySlot(key)} to ${target.port}`;

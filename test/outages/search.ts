@@ -130,10 +130,12 @@ class Operator {
   /** Returns true if trib asked for an action or a decision. */
   async #follow(remedies: readonly Remedy[]): Promise<boolean> {
     const ran = new Set<string>();
-    let [wasAsked, isDone] = [false, false];
+    let [wasAsked, isDone, hasStarted] = [false, false, false];
     for (const remedy of remedies) {
       const { action, command, alternative, discards } = remedy;
       if ((alternative && isDone) || (command !== undefined && ran.has(command))) continue;
+      // The data is not gone for good while a node is starting.
+      if (discards !== undefined && hasStarted) continue;
       if (command !== undefined) ran.add(command);
       if (
         command?.startsWith('trib ') &&
@@ -146,6 +148,7 @@ class Operator {
         wasAsked ||= discards !== undefined;
       } else {
         isDone = await this.#act(remedy);
+        hasStarted ||= isDone && action === 'start';
         wasAsked ||= action !== 'wait' || remedy.nodes !== undefined;
       }
     }
