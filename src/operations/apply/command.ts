@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
@@ -23,7 +23,8 @@ export class Apply extends TribCommand {
     'allow-few-masters': boolean({ summary: 'Allow a new cluster with one or two masters.' }),
     ...moveFlags,
     ...guardFlags,
-    ...dataLossFlags, ...planFlags,
+    ...dataLossFlags,
+    ...planFlags,
     ...sourceFlags,
   };
 

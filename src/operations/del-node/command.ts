@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class DelNode extends TribCommand {
@@ -19,7 +19,8 @@ export class DelNode extends TribCommand {
     drain: boolean({ summary: 'First move the slots of the node to the other masters.' }),
     ...moveFlags,
     ...guardFlags,
-    ...dataLossFlags, ...planFlags,
+    ...dataLossFlags,
+    ...planFlags,
   };
 
   override async run(): Promise<void> {

@@ -2,7 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, evictionFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
+import { consentGiven, dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 
 export class Failover extends TribCommand {
   static override summary = 'Promote a replica to master and wait until it has taken over.';
@@ -30,7 +30,8 @@ export class Failover extends TribCommand {
       helpValue: 'NAME',
     }),
     ...evictionFlags,
-    ...dataLossFlags, ...planFlags,
+    ...dataLossFlags,
+    ...planFlags,
     yes: consentGiven,
   };
 

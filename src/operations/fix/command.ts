@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Fix extends TribCommand {
@@ -38,7 +38,8 @@ export class Fix extends TribCommand {
       helpGroup: 'MOVING',
     }),
     ...guardFlags,
-    ...dataLossFlags, ...planFlags,
+    ...dataLossFlags,
+    ...planFlags,
   };
 
   override async run(): Promise<void> {

@@ -1,7 +1,7 @@
 /** `trib replace-node`: replaces a node with a new one. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { evictionFlags, planFlags, dataLossFlags } from '../../cli/flags.ts';
+import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 
 export class ReplaceNode extends TribCommand {
   static override summary = 'Replace a node with a new, empty node.';

@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { changeFlags, guardFlags, dataLossFlags } from '../../cli/flags.ts';
+import { changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
 export class Resume extends TribCommand {
@@ -18,7 +18,8 @@ export class Resume extends TribCommand {
   static override strict = false;
   static override flags = {
     ...guardFlags,
-    ...dataLossFlags, ...changeFlags,
+    ...dataLossFlags,
+    ...changeFlags,
     ...sourceFlags,
     forget: boolean({
       summary: 'Delete the unfinished plans and leave the cluster as it is.',
