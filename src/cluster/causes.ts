@@ -6,11 +6,11 @@ import { counted } from '../core/counted.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasSynced, keysLost, keysOf } from './copies.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
-import { describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
+import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
 import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
-import { isCutOff } from './separation.ts';
+import { mayHaveMoved } from './separation.ts';
 import {
   type ClusterNode,
   nameOfId,
@@ -100,7 +100,7 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
       'master-lost-data',
       `${name} has lost data, and the next synchronization deletes it on its replicas too: ${holdings(nodes)}.`,
     );
-  const sentences = [`${name} ${describeState(topology, master)}.`];
+  const sentences = [`${name} ${describeAbsence(topology, master)}`];
   if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);
   else if (decision.action === 'give-up') sentences.push('No node that answers has a copy.');
   if (decision.action === 'wait' && decision.node !== master)
@@ -187,7 +187,7 @@ function promotionRemedies(
 }
 
 function movedRemedies(topology: Topology): Remedy[] {
-  return isCutOff(topology) && !topology.nodes.some(hasSynced)
+  return mayHaveMoved(topology)
     ? [listRemedy(topology, 'If the other nodes have new addresses, list them all')]
     : [];
 }
@@ -213,7 +213,11 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     (node) => stateOf(topology, node) === 'down',
   );
   const remedies = movedRemedies(topology);
-  if (stateOf(topology, master) !== 'down' && strangerAt(topology, master) === undefined)
+  if (
+    remedies.length === 0 &&
+    stateOf(topology, master) !== 'down' &&
+    strangerAt(topology, master) === undefined
+  )
     remedies.push(listRemedy(topology, 'If it has lost only its nodes.conf or has moved, add its address'));
   if (down.length > 0) {
     const text =
@@ -235,7 +239,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     text:
       lost.length === 1
         ? 'If the data is gone for good, serve the slots without it'
-        : `If the data of all ${lost.length} shards is gone for good, serve their slots without it`,
+        : `If the data of these ${lost.length} shards is gone for good, serve their slots without it`,
     discards: `the keys of slots ${formatRanges(SlotSet.fromRanges(lost.flatMap(({ slots }) => slots.ranges())).ranges(), ',')}`,
     command: fixLine(topology, recovery),
   };

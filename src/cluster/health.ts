@@ -18,7 +18,7 @@ import {
   migrationsIn,
 } from './migrations.ts';
 import { badMixtureOf } from './mixture.ts';
-import { describeState, stateOf } from './node-state.ts';
+import { describeAbsence } from './node-state.ts';
 import { findRefusedWrites } from './refused-writes.ts';
 import type { Remedy } from './remedy.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
@@ -176,13 +176,9 @@ function failedMigrations(topology: Topology): Finding[] {
 function unreachableNodes(topology: Topology): Finding[] {
   return topology.nodes
     .filter(({ silence }) => silence !== undefined)
-    .map((node) => {
-      const state =
-        stateOf(topology, node) === 'down'
-          ? `is unreachable: ${node.silence}`
-          : `${describeState(topology, node)}.`;
-      return finding('unreachable', 'error', `Node ${nameOfNode(node)} ${state}`, [node]);
-    });
+    .map((node) =>
+      finding('unreachable', 'error', `Node ${nameOfNode(node)} ${describeAbsence(topology, node)}`, [node]),
+    );
 }
 
 function failingNodes(topology: Topology): Finding[] {

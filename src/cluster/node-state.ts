@@ -90,3 +90,10 @@ export function describeState(topology: Topology, node: ClusterNode): string {
       return 'is gone: a member of another cluster has its address';
   }
 }
+
+/** Like `describeState`, with a full stop, and with the error of a node that is down. */
+export function describeAbsence(topology: Topology, node: ClusterNode): string {
+  return stateOf(topology, node) === 'down'
+    ? `is unreachable: ${node.silence}`
+    : `${describeState(topology, node)}.`;
+}

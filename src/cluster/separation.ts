@@ -2,8 +2,10 @@
  * Finds nodes of one cluster that lost each other because their addresses changed. After a restart of all nodes with
  * new addresses (each pod of a Kubernetes cluster gets a new IP), each nodes.conf has only old addresses. Pure.
  */
+
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
+import { hasSynced } from './copies.ts';
 import { isFailing, isSettled } from './merge.ts';
 import { answeringNodes, type ClusterNode, lineIn, type Topology } from './topology.ts';
 
@@ -66,4 +68,9 @@ export function isCutOff(topology: Topology): boolean {
     topology.nodes.length > 1 &&
     topology.nodes.every((other) => other === node || !isLinked(node, other))
   );
+}
+
+/** Like `isCutOff`, unless the node is a replica that has reached its master since it started. */
+export function mayHaveMoved(topology: Topology): boolean {
+  return isCutOff(topology) && !topology.nodes.some(hasSynced);
 }

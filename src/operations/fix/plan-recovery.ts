@@ -3,7 +3,8 @@ import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/node-state.ts';
 import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/recovery.ts';
-import { isCutOff } from '../../cluster/separation.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refTo, type Step } from '../../plan/plan.ts';
@@ -11,7 +12,12 @@ import { refTo, type Step } from '../../plan/plan.ts';
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
   const reason = whyNotRecover(topology, recovery, withUnreachable);
-  if (reason !== undefined) throw new TribError('unsafe', reason, { hint: explain(findProblems(topology)) });
+  if (reason === undefined) return;
+  const hint =
+    mayHaveMoved(topology) && !withUnreachable
+      ? `If the nodes have new addresses, list them all: trib fix HOST:PORT HOST:PORT HOST:PORT...\nOtherwise see: trib check ${seedsOf(topology)}`
+      : explain(findProblems(topology));
+  throw new TribError('unsafe', reason, { hint });
 }
 
 function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: boolean): string | undefined {

@@ -30,7 +30,7 @@ describe('problems on a terminal', () => {
     expect(linesOf(clusterOf(half)).slice(0, 4)).toEqual([
       '✘ The move of 90 slots (0-8, 10-18, 20-28, 30-38, 40-48 and 5 more) from',
       '  127.0.0.1:7001 to 127.0.0.1:7002 is not finished.',
-      '  → trib fix 127.0.0.1:7001 finishes or cancels the move.',
+      '  → Finish or cancel the move: trib fix 127.0.0.1:7001',
       '• Masters without a replica: 127.0.0.1:7001, 127.0.0.1:7002, 127.0.0.1:7003.',
     ]);
   });
@@ -51,14 +51,16 @@ describe('problems on a terminal', () => {
       { number: 3, slots: '10923-16383', flags: 'fail', link: 'disconnected' as const },
       { number: 4, replicaOf: 3, epoch: 3 },
     ];
-    const views = [1, 2, 4].map((number) => viewOf(number, members, { state: 'fail', masterLinkUp: false }));
-    const silence = { address: { host: '127.0.0.1', port: 7003 }, reason: 'connection refused' };
+    const views = [1, 2, 4].map((number) =>
+      viewOf(number, members, { state: 'fail', masterLinkUp: false, keyCount: 9 }),
+    );
+    const silence = { address: { host: '127.0.0.1', port: 7003 }, reason: 'connection refused.' };
     const lines = linesOf(topologyOf(views, [silence]));
     expect(lines.filter((line) => /^\S/.test(line))).toEqual([
-      '✘ Master 127.0.0.1:7003 does not answer (connection refused). Nothing serves its',
+      '✘ Master 127.0.0.1:7003 (slots 10923-16383) is unreachable: connection refused.',
       expect.stringMatching(/^! Masters without a replica/),
     ]);
-    expect(lines).toContain('    trib failover 127.0.0.1:7001 127.0.0.1:7004 --force');
+    expect(lines).toContain('    trib fix 127.0.0.1:7001 --fix-with-unreachable-masters');
   });
 
   it('show that a lone node is not in a cluster', () => {
@@ -68,7 +70,7 @@ describe('problems on a terminal', () => {
 
   it('show commands with the connection flags of this run', () => {
     expect(linesOf(clusterOf(half), [], ['--tls'])).toContain(
-      '  → trib fix 127.0.0.1:7001 --tls finishes or cancels the move.',
+      '  → Finish or cancel the move: trib fix 127.0.0.1:7001 --tls',
     );
   });
 });
