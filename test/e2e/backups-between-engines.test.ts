@@ -46,6 +46,39 @@ const specialKeys = {
     commands: [['VADD', 'special', 'VALUES', 3, 1, 2, 3, 'a']],
     reason: 'does not have the type vectorset',
   },
+  'an array': {
+    made: ['redis-8.8'],
+    held: ['redis-8.8'],
+    database: 0,
+    commands: [
+      ['ARINSERT', 'special', 'x', 12, 3.5],
+      ['ARSET', 'special', 90, 'y'.repeat(100)],
+    ],
+    reason: 'does not support arrays',
+  },
+  'a stream with an idempotent producer': {
+    made: ['redis-8.6', 'redis-8.8'],
+    held: ['redis-8.6', 'redis-8.8'],
+    database: 0,
+    commands: [
+      ['XADD', 'special', '1-1', 'f', 'v'],
+      ['XCFGSET', 'special', 'IDMP-DURATION', 7200],
+      ['XADD', 'special', 'IDMP', 'p', 'i', '*', 'f', 'v'],
+    ],
+    reason: 'does not support streams with idempotent producers',
+  },
+  'a stream with a released entry': {
+    made: ['redis-8.8'],
+    held: ['redis-8.8'],
+    database: 0,
+    commands: [
+      ['XADD', 'special', '1-1', 'f', 'v'],
+      ['XGROUP', 'CREATE', 'special', 'readers', 0],
+      ['XREADGROUP', 'GROUP', 'readers', 'c', 'STREAMS', 'special', '>'],
+      ['XNACK', 'special', 'readers', 'FAIL', 'IDS', 1, '1-1'],
+    ],
+    reason: 'does not support streams with entries that XNACK released',
+  },
   'a key of database 2': {
     made: ['valkey-9'],
     held: ['valkey-9'],
@@ -72,8 +105,11 @@ interface Scene {
   readonly special: Map<SpecialName, ReadonlyMap<string, ReadableKey>>;
 }
 
-/** Redis 6.0 has no functions; Redis 8.0 and Valkey 8.1 have formats of their own. */
-const engines: readonly TestEngine[] = ['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')];
+/** Redis 6.0 has no functions; the others have formats of their own. */
+const engines: readonly TestEngine[] = [
+  'bundled',
+  ...serversAnd('redis-6', 'redis-7.4', 'redis-8.6', 'valkey-8'),
+];
 
 const hasFunctions = (engine: TestEngine): boolean => !isRedis6(engine);
 const directivesOf = (engine: TestEngine): [string, string][] => [

@@ -67,6 +67,7 @@ const operations: Readonly<Record<'reshard' | 'reshard by MIGRATE' | 'rebalance'
 /** Valkey with replicas, which copy the open slots and may keep them. */
 const servers = {
   'redis-server': { replicas: 0, operations: ['reshard', 'rebalance', 'drain'] },
+  'redis-8.8': { replicas: 0, operations: ['reshard', 'rebalance'] },
   'valkey-8': { replicas: 1, operations: ['reshard'] },
   'valkey-9': { replicas: 1, operations: ['reshard by MIGRATE', 'reshard'] },
 } as const;

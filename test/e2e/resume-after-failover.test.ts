@@ -10,7 +10,7 @@ afterEach(async () => {
   scene = undefined;
 });
 
-describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
+describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
   it(
     'trib resume continues with the replica of a master that failed after trib was killed',
     needs('time'),

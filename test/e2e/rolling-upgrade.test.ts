@@ -42,6 +42,7 @@ async function upgrade(member: string, fresh: readonly string[]): Promise<string
 const ways: readonly (readonly TestEngine[])[] = [
   ['redis-server', 'valkey-8', 'valkey-9'],
   ['redis-server', 'redis-8'],
+  ['redis-6.2', 'redis-7.2', 'redis-7.4', 'redis-8.8'],
   ['redis-server', 'bundled', 'redis-8', 'bundled'],
   ['valkey-8', 'bundled', 'valkey-9', 'bundled'],
 ];

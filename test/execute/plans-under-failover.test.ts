@@ -46,7 +46,7 @@ async function holdersIn({ live }: Scene): Promise<Map<number, number>> {
   );
 }
 
-describeOn(['redis-server', 'valkey-9', 'bundled'], (engine) => {
+describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
   it('A drain continues with the replicas of its source and of a target', needs('time'), async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const request = (): Parameters<typeof drain>[0]['request'] => () => ({

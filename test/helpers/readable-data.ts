@@ -26,6 +26,12 @@ const readers: Readonly<
       ['XADD', key, '1-1', 'too', 'old'],
     ],
   },
+  array: {
+    commands: (key) => [
+      ['ARGETRANGE', key, 0, 100],
+      ['ARNEXT', key],
+    ],
+  },
   vectorset: {
     commands: (key) => [
       ['VCARD', key],
