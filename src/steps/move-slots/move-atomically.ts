@@ -119,6 +119,7 @@ export async function moveAtomically(
       whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion))));
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
     await guard?.settle(caller);
+    if (guard?.overflow !== undefined) throw guard.overflow;
   }
   return left.size === 0 ? 'done' : { ...ends.step, slots: left.ranges() };
 }

@@ -1,0 +1,111 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../src/core/clock.ts';
+import { Pace } from '../../src/execute/migrate/pace.ts';
+import { fix, type TribEvent } from '../../src/index.ts';
+import type { TestNode } from '../../src/testing/index.ts';
+import { allEngines, describeOn, needs } from '../helpers/engines.ts';
+import { until } from '../helpers/servers.ts';
+import { startClients } from './clients.ts';
+import { limit, runToEnd, Scene, succeed, waysOf } from './scene.ts';
+
+/** Runs the command slowly, and pauses it for `work` after its first keys. */
+function withPause(scene: Scene, work: () => Promise<unknown>, onEvent?: (event: TribEvent) => unknown) {
+  const pace = new Pace(undefined, systemClock);
+  let keys = 0;
+  return runToEnd(scene.begin({ pace }, { keysPerSecond: 1000 }), async (event) => {
+    await onEvent?.(event);
+    if ((event.type !== 'keys-moved' && event.type !== 'keys-written') || keys >= 200) return;
+    keys += event.keys;
+    if (keys < 200) return;
+    pace.change({ paused: true });
+    await work();
+    pace.change({ paused: false, keysPerSecond: null });
+  });
+}
+
+describeOn(allEngines, (engine) => {
+  it.each(waysOf(engine, 'reshard'))('counts the keys of a move (%s)', async (way) => {
+    const scene = await Scene.start({ engine, command: 'reshard', way, keys: 500 }, onTestFinished);
+    const { account } = await succeed(scene.begin());
+    expect(account).toMatchObject({ sent: 500, found: 500, evicted: 0, leftOnSource: 0, missing: [] });
+  });
+
+  it('fails an import that leaves keys on its source, and finishes it the next time', async () => {
+    const scene = await Scene.start({ engine, command: 'import', keys: 900 }, onTestFinished);
+    const ran = await withPause(scene, () => scene.add([[scene.keyOf(0, 'new'), 'value']]));
+    expect([ran.code, ran.account?.leftOnSource]).toEqual([1, 1]);
+    await succeed(scene.begin());
+    expect(await scene.target.call('DBSIZE')).toBe(901);
+  });
+
+  it('does not count the keys of a repeated restore against the limit', async () => {
+    const scene = await Scene.start({ engine, command: 'restore' }, onTestFinished);
+    await scene.prepare();
+    await succeed(scene.begin());
+    await limit(scene.target, 2_500_000, 'noeviction');
+    expect((await succeed(scene.begin())).account?.sent).toBe(0);
+  });
+
+  it('reports the keys of a target that restarts empty', needs('time'), async () => {
+    const scene = await Scene.start({ engine, command: 'reshard', way: 'migrate' }, onTestFinished);
+    const ran = await withPause(scene, async () => {
+      await scene.target.kill();
+      await scene.target.restart({ data: false });
+    });
+    expect(ran.code).toBe(1);
+    expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys that it had received are missing`);
+  });
+
+  for (const command of ['reshard', 'import'] as const) {
+    it(`names the keys that ${command} loses with a target whose replica stalls`, needs('time'), async () => {
+      const scene = await Scene.start(
+        { engine, command, way: 'migrate', hasReplicas: true, keys: 8000 },
+        onTestFinished,
+      );
+      await scene.prepare();
+      const { cluster, target } = scene;
+      const replica = cluster.replicasOf(target)[0] as TestNode;
+      const ran = await withPause(
+        scene,
+        async () => {
+          await replica.call('CONFIG', 'SET', 'masterauth', 'wrong');
+          await target.call('CLIENT', 'KILL', 'TYPE', 'replica');
+        },
+        async ({ type }) => {
+          if (type !== 'retrying' || !target.isRunning) return;
+          await target.kill();
+          await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+        },
+      );
+      const lost = await scene.lostKeys();
+      expect(lost.length, ran.text).toBeGreaterThan(0);
+      expect(lost.length).toBeLessThanOrEqual(2000);
+      expect(ran.code).toBe(1);
+      expect(ran.account?.missing.toSorted(), ran.text).toEqual(lost.sort());
+    });
+  }
+
+  for (const hasReplicas of [false, true]) {
+    it(
+      `rolls back under writes and deletes, ${hasReplicas ? 'with' : 'without'} replicas`,
+      needs('time'),
+      async () => {
+        const scene = await Scene.start({ engine, command: 'reshard', hasReplicas }, onTestFinished);
+        const keys = [...scene.data.keys()];
+        const moved = keys.filter((_, index) => index % 4 === 0);
+        await scene.cluster.openSlot(scene.keyOf(0), scene.target, { moved });
+        const clients = startClients(scene, 1);
+        await until(() => clients.commands > 200, 'traffic');
+        await succeed(fix({ seeds: scene.seeds, rollBack: true, includeMoving: true }));
+        expect(await clients.stop()).toEqual([]);
+        expect(await scene.lostKeys()).toEqual([]);
+        expect(await scene.state()).not.toContain('[');
+        expect(await scene.target.call('DBSIZE')).toBe(0);
+        const countOn = async (node: TestNode) => ((await node.call('KEYS', '*key*')) as string[]).length;
+        await scene.cluster.ready();
+        for (const node of [scene.source, ...scene.cluster.replicasOf(scene.source)])
+          expect(await countOn(node)).toBe(scene.data.size);
+      },
+    );
+  }
+});
