@@ -74,7 +74,10 @@ export async function fillSlots(port: number, filling: Filling): Promise<void> {
 }
 
 /** Throws unless the masters have exactly the keys and values of `fillSlots`, each on the owner of its slot. */
-export async function expectFilled({ nodes }: Servers, fillings: readonly Filling[]): Promise<void> {
+export async function expectFilled(
+  { nodes }: { readonly nodes: readonly { readonly port: number }[] },
+  fillings: readonly Filling[],
+): Promise<void> {
   const tags = slotTags();
   let [right, stored] = [0, 0];
   for (const { port } of nodes) {

@@ -1,12 +1,14 @@
 /**
- * Compares this trib with an earlier revision, both by turns on the same servers: `npm run bench -- compare REV`. A
- * figure below 1 means that this trib is slower.
+ * Compares this trib with an earlier revision, both by turns on the same servers: `npm run bench -- compare REV
+ * [PART...]`. A ratio below 1 means that this trib is slower.
  */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { expectFilled, fillSlots, idsOf, threeMasters, untilAgreed } from './clusters.ts';
+import { threeMasters } from './clusters.ts';
+import { moveRows } from './compare-moves.ts';
 import { fasterRow, median, type Row, rounds, timeAlternately, timeCommand } from './measure.ts';
 import { speedRows } from './node-speed.ts';
 import { startPlain } from './plain-server.ts';
@@ -18,24 +20,24 @@ const node = process.execPath;
 const GOAL = 0.9;
 const keys = 200_000;
 
-export async function compareWith(name: string): Promise<Row[]> {
-  const earlier = buildRevision(name);
-  const roots = ['.', earlier.root] as const;
-  return [
-    ...(await reshardRows(roots)),
-    upRow(roots),
-    await memoryRow(roots),
-    ...(await nodeRows(earlier.root)),
-  ];
+export const parts: Readonly<Record<string, (roots: Roots) => Promise<Row[]>>> = {
+  start: async (roots) => [...(await startRows(roots)), upRow(roots)],
+  moves: (roots) => moveRows(roots.map(programOf)),
+  node: async (roots) => [await memoryRow(roots), ...(await nodeRows(roots[1]))],
+};
+
+/** `chosen`: names of parts; none means all. */
+export async function* compareWith(revision: string, chosen: readonly string[]): AsyncGenerator<Row[]> {
+  const roots = ['.', buildRevision(revision).root] as const;
+  for (const [name, part] of Object.entries(parts))
+    if (chosen.length === 0 || chosen.includes(name)) yield part(roots);
 }
 
 type Roots = readonly [ours: string, earlier: string];
 
 const programOf = (root: string): string => join(root, 'bin/run.js');
 
-/** Start, survey, and moves of full and of empty slots. */
-async function reshardRows(roots: Roots): Promise<Row[]> {
-  const filling = { firstSlot: 0, slots: 500, keysEach: 61, bytesEach: 100 };
+async function startRows(roots: Roots): Promise<Row[]> {
   const servers = await threeMasters();
   try {
     const [seed = ''] = servers.addresses;
@@ -43,21 +45,9 @@ async function reshardRows(roots: Roots): Promise<Row[]> {
       ...roots.map((root) => [node, [programOf(root), '--version']] as const),
       ...roots.map((root) => [node, [programOf(root), 'check', seed]] as const),
     ]);
-    const times: [number[], number[]] = [[], []];
-    await fillSlots(servers.nodes[0]?.port ?? 0, filling);
-    let [from = '', to = ''] = await idsOf(servers);
-    for (let round = 0; round < rounds * 2; round++) {
-      const which = (round % 2) as 0 | 1;
-      const flags = ['--from', from, '--to', to, '--slots', '2000', '--yes'];
-      times[which].push(timeCommand(node, [programOf(roots[which]), 'reshard', seed, ...flags]));
-      [from, to] = [to, from];
-      await untilAgreed(servers.nodes.map(({ port }) => port));
-    }
-    await expectFilled(servers, [filling]);
     return [
       fasterRow('trib --version', version, oldVersion, GOAL),
       fasterRow('trib check of three nodes', check, oldCheck, GOAL),
-      fasterRow('reshard of 2000 slots with 30,500 keys', median(times[0]), median(times[1]), GOAL),
     ];
   } finally {
     await servers.stop();

@@ -5,7 +5,7 @@
 
 import { atomicRows } from './atomic.ts';
 import { clientPauseRows } from './client-pause.ts';
-import { compareWith } from './compare.ts';
+import { compareWith, parts } from './compare.ts';
 import { dataRows } from './data.ts';
 import { failoverRows } from './failover.ts';
 import { largeClusterRows } from './large-cluster.ts';
@@ -48,13 +48,13 @@ if (process.env['NODE_EXTRA_CA_CERTS'])
 
 const chosen = process.argv.slice(2);
 const unknown = chosen.filter((name) => groups[name] === undefined);
-const [first, revision] = chosen;
-if (first === 'compare' && revision !== undefined && chosen.length === 2) {
+const [first, revision, ...chosenParts] = chosen;
+if (first === 'compare' && revision !== undefined && chosenParts.every((name) => name in parts)) {
   printHead(revision);
-  printRows(await compareWith(revision));
+  for await (const rows of compareWith(revision, chosenParts)) printRows(rows);
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `No such group: ${unknown.join(', ')}. Choose from: ${Object.keys(groups).join(', ')}; or: compare REV.\n`,
+    `No such group: ${unknown.join(', ')}. Choose from: ${Object.keys(groups).join(', ')}; or: compare REV [${Object.keys(parts).join('|')}].\n`,
   );
   process.exitCode = 2;
 } else {

@@ -86,6 +86,8 @@ export async function* execute(plan: Plan, base: Omit<StepContext, 'emit'>): Asy
 /** Steps that can run concurrently: neighbours of one kind. */
 function groupAt(pieces: readonly Piece[], start: number): Piece[] {
   const kind = pieces[start]?.step.kind;
+  // It changes the claims of a master that may be the bystander of the next one.
+  if (kind === 'roll-back') return pieces.slice(start, start + 1);
   let end = start;
   while (end < pieces.length && pieces[end]?.step.kind === kind) end++;
   return pieces.slice(start, end);

@@ -57,7 +57,7 @@ describeOn(
         `replace-node ${a} ${added} ${successor}`,
         `drain ${a} ${successor}`,
         `del-node ${a} ${successor}`,
-        `failover ${replica}`,
+        `failover ${a} ${replica}`,
         `set-timeout ${a} 5000`,
       ])
         await runAs('administrator', `${line} --yes`);

@@ -1,6 +1,6 @@
 /**
  * Each hazard against each command that it can affect, with MIGRATE and atomic migration. The result must be a refusal
- * before any change, a clean stop, or success, and every key is compared. Real servers run one command of each kind,
+ * before any change, a clean stop, or success, and every key is compared. Real servers run a sample of the commands,
  * or all with TRIB_HAZARDS=all.
  */
 import { expect, it } from 'vitest';
@@ -56,9 +56,11 @@ const tighten = (policy: string) => (scene: Scene) =>
   limit(scene.target, scene.target.role === 'replica' ? -1_500_000 : 1_500_000, policy);
 
 async function fillCache({ target }: Scene): Promise<void> {
-  await limit(target, 4_000_000, 'allkeys-lru');
+  await limit(target, 6_000_000, 'allkeys-lru');
   for (let index = 0; (await infoOf(target, 'evicted_keys')) === 0; )
     await target.send(Array.from({ length: 100 }, () => ['SET', `{a}${index++}`, 'c'.repeat(1000)]));
+  // Otherwise each new connection would evict a key.
+  await limit(target, 450_000, 'allkeys-lru');
 }
 
 async function stallReplica(scene: Scene): Promise<void> {
@@ -198,12 +200,10 @@ const hazards: readonly Hazard[] = [
     appliesTo: (engine) => !isRedis6(engine),
     async cause({ servers, source, target }) {
       await addUser(servers);
-      await addUser([target], '-restore', '-restore-asking', '-cluster|failover');
+      const deny = (node: TestNode, ...rules: string[]) => node.call('ACL', 'SETUSER', 'operator', ...rules);
+      await deny(target, '-restore', '-restore-asking', '-cluster|failover');
       // Each family knows only its own command.
-      await Promise.allSettled([
-        addUser([source], '-cluster|migrateslots'),
-        addUser([target], '-cluster|migration'),
-      ]);
+      await Promise.allSettled([deny(source, '-cluster|migrateslots'), deny(target, '-cluster|migration')]);
     },
     options: asUser,
     result: 'refused',
@@ -268,6 +268,7 @@ async function undergo(hazard: Hazard, scene: Scene): Promise<void> {
   await scene.prepare();
   if (when === undefined) await hazard.cause(scene);
   const before = await scene.state();
+  const evictedBefore = await infoOf(scene.target, 'evicted_keys');
   const ran = await runToEnd(
     scene.begin({
       ...hazard.options,
@@ -288,7 +289,7 @@ async function undergo(hazard: Hazard, scene: Scene): Promise<void> {
     expect(await scene.state()).toBe(before);
   }
   await scene.target.call('CONFIG', 'SET', 'maxmemory', 0);
-  const evicted = await infoOf(scene.target, 'evicted_keys');
+  const evicted = (await infoOf(scene.target, 'evicted_keys')) - evictedBefore;
   if (hazard.evicts) expect(ran.account?.evicted).toBeGreaterThan(0);
   else expect(evicted).toBe(0);
   for (const node of scene.cluster.nodes) if (node.isPaused) node.resume();
@@ -304,9 +305,8 @@ async function undergo(hazard: Hazard, scene: Scene): Promise<void> {
   await hazard.afterwards?.(scene, ran);
 }
 
-const sample: readonly CommandName[] = ['reshard', 'import', 'restore', 'failover'];
-
 describeOn(allEngines, (engine) => {
+  const sample = engine === 'redis-server' ? ['reshard', 'import', 'restore', 'failover'] : ['reshard'];
   for (const hazard of hazards) {
     const isWhole = engine === 'bundled' || process.env['TRIB_HAZARDS'] === 'all';
     for (const command of hazard.commands.filter((each) => isWhole || sample.includes(each))) {

@@ -107,7 +107,7 @@ export class Scene {
     const successor = command === 'failover' ? cluster.replicasOf(first)[0] : cluster.spares[0];
     this.cluster = cluster;
     this.source = command === 'restore' ? second : (external ?? first);
-    this.target = successor ?? second;
+    this.target = (command === 'failover' || command === 'replace-node' ? successor : second) as TestNode;
     this.#options = options;
     this.#slots = command === 'import' || command === 'restore' ? [0, 1] : keptSlots.slice(0, 2);
   }
@@ -115,11 +115,13 @@ export class Scene {
   /** `onFinished` registers what ends the scene. */
   static async start(options: SceneOptions, onFinished: (stop: () => Promise<void>) => void): Promise<Scene> {
     const { engine, command, hasReplicas = command === 'failover', keys = 3000 } = options;
+    // Valkey needs it for a roll-back.
+    const hasThirdMaster = engine.startsWith('valkey') && command !== 'replace-node';
     const cluster = await startCluster({
       ...on(engine),
       masters: 2,
       replicas: hasReplicas ? 1 : 0,
-      spares: command === 'replace-node' ? 1 : 0,
+      spares: command === 'replace-node' || hasThirdMaster ? 1 : 0,
       config: { appendonly: 'no', 'cluster-node-timeout': '1000' },
     });
     onFinished(() => cluster.stop());
@@ -132,6 +134,7 @@ export class Scene {
       rmSync(scene.#dir, { recursive: true, force: true });
     });
     const [first, second] = cluster.nodes as [TestNode, TestNode];
+    if (hasThirdMaster) await scene.#addMaster(cluster.spares[0] as TestNode);
     const request = {
       sourceIds: [first.id],
       targetId: second.id,
@@ -145,12 +148,22 @@ export class Scene {
     return scene;
   }
 
+  async #addMaster(node: TestNode): Promise<void> {
+    await succeed(
+      trib.addNode({
+        seeds: this.seeds,
+        newNode: { host: node.host, port: node.port },
+        request: () => ({ as: 'master', masterId: undefined }),
+      }),
+    );
+  }
+
   get seeds(): trib.Address[] {
     return this.cluster.addresses;
   }
 
   get servers(): TestNode[] {
-    return [...new Set([...this.cluster.nodes, this.source, this.target])];
+    return [...new Set([...this.cluster.nodes, ...this.cluster.spares, this.source])];
   }
 
   /** A key that the command gives to the target. */

@@ -50,7 +50,6 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
     case 'replica-failover':
       return on(step.nodes, 'config|set');
     case 'replica-migration':
-    case 'set-node-timeout':
       return on([step.node], 'config|set');
     case 'cancel-migration':
       return on(nodes, 'cluster|migration');

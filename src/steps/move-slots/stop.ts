@@ -43,8 +43,11 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
   };
   // The target closes first and is counted again, since a redirected client may create a key there until then.
   const closed = await emptyOf(open);
-  await demandAll(target, setStable(closed));
-  const empty = await emptyOf(closed);
+  // Redis 8.8 does not count the keys of a closed slot, and Valkey closes it only later: count before and after.
+  const replies = await target.demandAll(
+    closed.flatMap((slot) => [['CLUSTER', 'COUNTKEYSINSLOT', slot], ...setStable([slot])]),
+  );
+  const empty = await emptyOf(closed.filter((_, index) => replies[2 * index] === 0));
   await demandAll(
     target,
     setSlots(

@@ -1,7 +1,10 @@
 /** Plans the step that undoes half-done moves of slots. */
+
 import { answeringMasters, claimantsBySlot } from '../../cluster/slot-facts.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
+import { takesUnclaimedImports, versionFrom } from '../../protocol/text/server-replies.ts';
 import { notMaster } from '../open-slots/plan.ts';
 import { type NodeRef, nameOfRef, refTo, type StepKind } from '../step-kind.ts';
 
@@ -12,6 +15,11 @@ export interface RollBack {
   /** Owns the slots. */
   readonly target: NodeRef;
   readonly slots: readonly SlotRange[];
+  /**
+   * A third master, which both name as the one that they import from. Valkey takes a slot that it imports as soon as
+   * the claims of that master change and lack the slot.
+   */
+  readonly bystanderId?: string;
 }
 
 export const rollBackKind: StepKind<RollBack> = {
@@ -25,10 +33,14 @@ export const rollBackKind: StepKind<RollBack> = {
     source: fields.node('source'),
     target: fields.node('target'),
     slots: fields.slots('slots'),
+    ...(fields.has('bystanderId') && { bystanderId: fields.text('bystanderId') }),
   }),
 };
 
-/** Steps for all slots that are open between their owner and one other master, except those to `leave`. */
+/**
+ * Steps for all slots that are open between their owner and one other master, except those to `leave`. Throws a
+ * TribError ("unsafe").
+ */
 export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): RollBack[] {
   const masters = answeringMasters(topology);
   const claimants = claimantsBySlot(topology);
@@ -56,5 +68,27 @@ export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): R
     pair.slots.push(slot);
     pairs.set(holder.id + owner.id, pair);
   }
-  return [...pairs.values()].map((pair) => ({ kind: 'roll-back', ...pair, slots: rangesOf(pair.slots) }));
+  return [...pairs.values()].map((pair) => ({
+    kind: 'roll-back',
+    ...pair,
+    slots: rangesOf(pair.slots),
+    ...bystanderOf(pair, masters),
+  }));
+}
+
+function bystanderOf(
+  { source, target }: Pick<RollBack, 'source' | 'target'>,
+  masters: readonly ClusterNode[],
+): Pick<RollBack, 'bystanderId'> {
+  const ends = masters.filter(({ id }) => id === source.id || id === target.id);
+  if (!ends.some(({ view }) => view !== undefined && takesUnclaimedImports(versionFrom(view)))) return {};
+  const bystander = masters.find((node) => !ends.includes(node));
+  if (bystander !== undefined) return { bystanderId: bystander.id };
+  throw new TribError(
+    'unsafe',
+    'On Valkey, a move can be rolled back only in a cluster with a third master.',
+    {
+      hint: 'Nothing was changed. Finish the move instead: remove what stopped it, then run trib fix without --roll-back.',
+    },
+  );
 }

@@ -4,8 +4,6 @@
  * An owner that migrates a slot accepts no keys for it. If it closed the slot first, as with redis-cli, clients would
  * miss the keys that have not returned yet, create them anew, or delete them in vain. So the owner gives up its claim
  * for a moment and both masters import the slot: they accept MIGRATE, but redirect clients to each other.
- *
- * Each names itself as the node that it imports from, since Valkey takes a slot when that node stops claiming it.
  */
 import type { Command } from '../../client/command.ts';
 import { delay } from '../../core/clock.ts';
@@ -62,7 +60,7 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<'d
 }
 
 async function returnKeys(
-  { source, target }: RollBack,
+  { source, target, bystanderId }: RollBack,
   slots: readonly number[],
   drainer: SlotDrainer,
   { pool, clock }: StepContext,
@@ -70,7 +68,7 @@ async function returnKeys(
   const [holder, owner] = [pool.at(source.address), pool.at(target.address)];
   const owned = SlotSet.fromRanges((await askOwnLine(owner))?.slots ?? []);
   const left = new SlotSet(slots);
-  await demandAll(holder, setSlots(slots, 'IMPORTING', source.id));
+  await demandAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));
   try {
     await demandAll(
       owner,
@@ -79,7 +77,7 @@ async function returnKeys(
         ...(owned.has(slot) ? [['CLUSTER', 'DELSLOTS', slot]] : []),
         ...setSlots([slot], 'NODE', source.id),
         ...setStable([slot]),
-        ...setSlots([slot], 'IMPORTING', target.id),
+        ...setSlots([slot], 'IMPORTING', bystanderId ?? source.id),
       ]),
     );
     await delay(clock, redirectedMs);

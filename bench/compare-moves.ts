@@ -1,0 +1,75 @@
+/** Compares the reshards of two revisions on redis-server, and compares every key afterwards. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { startCluster } from '../test/helpers/clusters.ts';
+import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
+import { median, milliseconds, type Row, timeCommand } from './measure.ts';
+
+interface Move {
+  readonly name: string;
+  readonly fullSlots: number;
+  readonly keysEach: number;
+  readonly replicas: number;
+  /** Even, so that each revision moves the slots in both directions equally often. */
+  readonly rounds: number;
+}
+
+const moves: readonly Move[] = [
+  { name: '30,500 keys', fullSlots: 500, keysEach: 61, replicas: 0, rounds: 10 },
+  { name: '30,500 keys, with replicas', fullSlots: 500, keysEach: 61, replicas: 1, rounds: 10 },
+  { name: '3 million keys', fullSlots: 2000, keysEach: 1500, replicas: 0, rounds: 2 },
+];
+
+/** `programs`: bin/run.js of this revision and of the earlier one. */
+export async function moveRows(programs: readonly string[]): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const move of moves) rows.push(await moveRow(move, programs));
+  return rows;
+}
+
+async function moveRow(
+  { name, fullSlots, keysEach, replicas, rounds }: Move,
+  programs: readonly string[],
+): Promise<Row> {
+  const cluster = await startCluster(3 * (1 + replicas), {
+    engine: 'redis-server',
+    replicas,
+    nodeTimeoutMs: 5000,
+  });
+  try {
+    const [probe, peak] = [join(cluster.dir, 'probe.cjs'), join(cluster.dir, 'peak')];
+    writeFileSync(
+      probe,
+      `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(peak)}, String(process.resourceUsage().maxRSS)))`,
+    );
+    const filling = { firstSlot: 0, slots: fullSlots, keysEach, bytesEach: 100 };
+    await fillSlots(cluster.ports[0] ?? 0, filling);
+    const results = programs.map((program) => ({ program, times: [] as number[], kilobytes: 0 }));
+    let [from = '', to = ''] = cluster.addresses;
+    for (let round = 0; round < rounds; round++) {
+      for (const result of round % 2 === 0 ? results : results.toReversed()) {
+        const words = ['reshard', from, '--from', from, '--to', to, '--slots', '2000', '--yes'];
+        result.times.push(timeCommand(process.execPath, ['--require', probe, result.program, ...words]));
+        result.kilobytes = Math.max(result.kilobytes, Number(readFileSync(peak, 'utf8')));
+        [from, to] = [to, from];
+        await untilAgreed(cluster.ports.slice(0, 3));
+      }
+    }
+    await expectFilled({ nodes: cluster.nodes.slice(0, 3) }, [filling]);
+    const [ours = '', peer = ''] = results.map(
+      ({ times, kilobytes }) => `${milliseconds(median(times))}, ${Math.round(kilobytes / 1000)} MB`,
+    );
+    const [oursMs = 0, peerMs = 0] = results.map(({ times }) => median(times));
+    const allowedMs = Math.max(50, peerMs / 10);
+    return {
+      name: `reshard of 2000 slots with ${name}; time, and peak memory of trib`,
+      ours,
+      peer,
+      figure: `${(oursMs - peerMs).toFixed(0)} ms`,
+      goal: `<= ${allowedMs.toFixed(0)} ms`,
+      met: oursMs - peerMs <= allowedMs,
+    };
+  } finally {
+    await cluster.stop();
+  }
+}
