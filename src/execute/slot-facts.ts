@@ -7,6 +7,8 @@ import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slot-
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { hidesUnownedKeys, versionFrom } from '../protocol/text/server-replies.ts';
+import { countHiddenKeys } from './hidden-keys.ts';
 import { countKeys } from './slot-keys.ts';
 
 /** Slots per pipeline. */
@@ -45,6 +47,9 @@ async function countOn(
   const first = doubtful.copy();
   if (search) for (const slot of SlotSet.fromRanges(node.slots)) first.add(slot);
   const counted = await countSlots(pool, node, [...first], found);
+  // Under writes, the count can reach the total of the survey although keys are hidden.
+  if (search && node.view !== undefined && hidesUnownedKeys(versionFrom(node.view)))
+    return new Map([...found, ...(await countHiddenKeys(pool, node))]);
   if (!search || counted >= total) return found;
   const rest = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !first.has(slot));
   await countSlots(pool, node, rest, found);

@@ -4,8 +4,11 @@
  */
 import { keySlot, SLOT_COUNT } from '../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
+import { parseInfo } from '../../src/protocol/text/info.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
+import { hidesUnownedKeys, versionOf } from '../../src/protocol/text/server-replies.ts';
 import { BusCut } from './bus-cut.ts';
+import { isRedis6 } from './engines.ts';
 import { type ClusterEngine, type ClusterMember, MixedCluster } from './mixed-cluster.ts';
 import type { RawReply } from './raw-connection.ts';
 import { until } from './servers.ts';
@@ -144,8 +147,9 @@ export class BrokenCluster {
       places.map(() => engine),
       (index) => [
         ...['--cluster-announce-bus-port', String(bus.portOf(index)), '--cluster-node-timeout', '60000'],
+        ...['--repl-diskless-sync-delay', '0'],
         // Introduced in 7.0.
-        ...(engine === 'redis-6' ? [] : ['--cluster-allow-replica-migration', 'no']),
+        ...(isRedis6(engine) ? [] : ['--cluster-allow-replica-migration', 'no']),
       ],
     );
     try {
@@ -375,13 +379,23 @@ async function heldOn(
     ofSlot.set(index, String(reply));
     held.set(slot, ofSlot);
   }
+  const isUncounted = await uncountedOn(member);
   for (const [at, slot] of [...states.keys()].entries()) {
     const hidden = Number(counts[at]) - (held.get(slot)?.size ?? 0);
-    if (hidden === 0) continue;
+    if (hidden === 0 && !isUncounted(slot)) continue;
     // The master only returns the inaccessible keys while it imports the slot.
     await readHiddenKeys(member, slot, states, held);
   }
   return held;
+}
+
+/** Returns a test for the closed slots in which COUNTKEYSINSLOT of this server finds no keys although it may have some. */
+async function uncountedOn(member: ClusterMember): Promise<(slot: number) => boolean> {
+  const hides = hidesUnownedKeys(versionOf(parseInfo(await member.text('INFO', 'server'))));
+  const own = parseNodes(await member.text('CLUSTER', 'NODES')).find(({ flags }) => flags.includes('myself'));
+  const others = SlotSet.fromRanges(own?.slots ?? []);
+  for (const { slot } of [...(own?.importing ?? []), ...(own?.migrating ?? [])]) others.add(slot);
+  return (slot) => hides && !others.has(slot);
 }
 
 /** Temporarily imports a slot on a node, to read its inaccessible keys. */

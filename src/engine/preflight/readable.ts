@@ -72,9 +72,9 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
   }
 }
 
-function unreadableKeys({ source, target, keys }: Pair, { plan }: Facts): Objection {
+function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): Objection {
   const message = `${titleOf(target)} cannot read the keys of ${titleOf(source)}.`;
-  if (keys === 0 && plan.options.engine !== 'atomic')
+  if (step.kind === 'move-slots' && keys === 0 && plan.options.engine !== 'atomic')
     return {
       outcome: 'warning',
       message: `${message} The slots are empty; a write to them may stop the move.`,

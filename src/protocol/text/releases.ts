@@ -16,6 +16,7 @@ type Trait =
   | 'doubts-slot-owners'
   | 'gossips-forgotten-nodes'
   | 'hands-over-only-writes'
+  | 'hides-unowned-keys'
   | 'info-sections'
   | 'keeps-foreign-offset'
   | 'names-slot-counters'
@@ -55,7 +56,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     },
     { since: [7, 4], rdb: 12, tested: true },
     { since: [8, 0], rdb: 12, tested: true },
-    { since: [8, 4], rdb: 12, adds: ['atomic-migration'] },
+    { since: [8, 4], rdb: 12, adds: ['atomic-migration', 'hides-unowned-keys'] },
     { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'] },
     { since: [8, 8], rdb: 14, tested: true },
   ],

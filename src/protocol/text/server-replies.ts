@@ -245,6 +245,14 @@ export function doubtsSlotOwners(version: ServerVersion): boolean {
   return hasTrait(version, 'doubts-slot-owners');
 }
 
+/**
+ * COUNTKEYSINSLOT, GETKEYSINSLOT and SCAN leave out slots that the node neither owns nor imports. Observed on Redis 8.6
+ * and 8.8, and assumed for every Redis with atomic migration.
+ */
+export function hidesUnownedKeys(version: ServerVersion): boolean {
+  return hasTrait(version, 'hides-unowned-keys');
+}
+
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
 export function takesInfoSections(version: ServerVersion): boolean {
   return hasTrait(version, 'info-sections');

@@ -30,7 +30,9 @@ import {
 import type { GatherKeys } from '../../plan/plan.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { hidesUnownedKeys, versionOf } from '../../protocol/text/server-replies.ts';
 
 const slotsAtOnce = 256;
 
@@ -54,13 +56,15 @@ export async function gatherKeys(
   const ends = { source, stream: source, target: owner, targetForSource: ownerForSource, targetServes: true };
   const drainer = new SlotDrainer(ends, guard, context);
   const stuck: StuckSlot[] = [];
+  const info = parseInfo(String(await source.demand(['INFO', 'server'], { repeatable: true })));
+  const hides = hidesUnownedKeys(versionOf(info));
   let did = false;
   for (let at = 0; at < slots.length; at += slotsAtOnce) {
     if (context.signal?.aborted === true) return { ...step, slots: rangesOf(slots.slice(at)) };
     const chunk = slots.slice(at, at + slotsAtOnce);
     const importing = new Set(own.importing.map(({ slot }) => slot));
     const counts = await countKeys(source, chunk);
-    const todo = chunk.filter((slot, index) => (counts[index] ?? 0) > 0 || importing.has(slot));
+    const todo = chunk.filter((slot, index) => hides || (counts[index] ?? 0) > 0 || importing.has(slot));
     if (todo.length === 0) continue;
     did = true;
     await openOnSource(source, step.target.id, todo, lines);

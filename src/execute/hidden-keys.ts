@@ -1,0 +1,78 @@
+/**
+ * Counts the keys that Redis hides because it neither owns nor imports their slots. DBSIZE shows that they exist, but
+ * only a snapshot shows their slots. Opening each slot to look would disturb moves by others. Only reads.
+ */
+import type { NodeClient } from '../client/node-client.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { readSnapshot } from '../client/snapshot.ts';
+import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { RdbError } from '../protocol/rdb/errors.ts';
+import { RdbScanner } from '../protocol/rdb/scanner.ts';
+import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { hidesUnownedKeys, versionFrom } from '../protocol/text/server-replies.ts';
+
+/** A node that forks may be silent for long. */
+const silenceMs = 120_000;
+
+/** Number of hidden keys by slot. Takes a snapshot only if there are any. Throws a TribError. */
+export async function countHiddenKeys(
+  pool: ClientPool,
+  node: ClusterNode,
+): Promise<ReadonlyMap<number, number>> {
+  if (node.view === undefined || !hidesUnownedKeys(versionFrom(node.view))) return new Map();
+  const hidden = await askHiddenTotal(pool.at(node.address));
+  if (hidden <= 0) return new Map();
+  const visible = SlotSet.fromRanges(node.slots);
+  for (const { slot } of node.importing) visible.add(slot);
+  try {
+    return new Map([...(await countInSnapshot(pool, node))].filter(([slot]) => !visible.has(slot)));
+  } catch (cause) {
+    if (!(cause instanceof TribError || cause instanceof RdbError)) throw cause;
+    throw new TribError(
+      cause instanceof TribError ? cause.code : 'failed',
+      `${nameOfNode(node)} hides ${hidden} keys of slots that it does not own, and its snapshot could not be read: ${cause.message}`,
+      { cause, hint: 'To find these keys, trib needs SYNC and REPLCONF, as for a backup.' },
+    );
+  }
+}
+
+/** In a transaction, so that writes cannot cause a difference. DBSIZE leaves out the keys of an atomic migration. */
+async function askHiddenTotal(client: NodeClient): Promise<number> {
+  const counts = Array.from({ length: SLOT_COUNT }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
+  const replies = await client.pipeline([['MULTI'], ['DBSIZE'], ...counts, ['EXEC']], { repeatable: true });
+  const executed = replies.at(-1);
+  // If MULTI is denied, each command has its own reply.
+  const [total = 0, ...visible] = (Array.isArray(executed) ? executed : replies.slice(1, -1)).map(Number);
+  if (!Number.isNaN(total)) return visible.reduce((rest, count) => rest - count, total);
+  // Throws the reason.
+  await client.demand(['DBSIZE'], { repeatable: true });
+  throw new TribError(
+    'failed',
+    `${formatAddress(client.address)} did not count its keys: ${String(executed)}`,
+  );
+}
+
+async function countInSnapshot(pool: ClientPool, { address }: ClusterNode): Promise<Map<number, number>> {
+  const counts = new Map<number, number>();
+  const scanner = new RdbScanner({ anyVersion: true });
+  const snapshot = await readSnapshot(pool.at(address, 'snapshot'), {
+    clock: pool.clock,
+    silenceMs,
+  });
+  try {
+    for await (const piece of snapshot.pieces) {
+      for (const item of scanner.feed(piece)) {
+        if (item.kind !== 'key') continue;
+        const slot = keySlot(item.key.key);
+        counts.set(slot, (counts.get(slot) ?? 0) + 1);
+      }
+    }
+    scanner.end();
+    return counts;
+  } finally {
+    snapshot.close();
+  }
+}
