@@ -4,9 +4,9 @@
  */
 import { counted } from '../core/counted.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
-import { hasSynced, keysLost, keysOf } from './copies.ts';
+import { hasAllWritesOf, hasSynced, keysLost, keysOf } from './copies.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
-import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
+import { describeAbsence, describeState, isAlone, isUp, stateOf } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
 import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
@@ -140,7 +140,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       const { node } = decision;
       if (master === undefined || !isUp(master)) {
         const text = 'Then assign the slots to other masters';
-        const restore = `trib restore ${seedsOf(topology)} FILE`;
+        const restore = `trib restore FILE ${seedsOf(topology)}`;
         return [
           saveRemedy(node),
           lossyFix(topology, recovery, text, counted(keysOf(node), 'key')),
@@ -213,12 +213,13 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     (node) => stateOf(topology, node) === 'down',
   );
   const remedies = movedRemedies(topology);
-  if (
-    remedies.length === 0 &&
-    stateOf(topology, master) !== 'down' &&
-    strangerAt(topology, master) === undefined
-  )
-    remedies.push(listRemedy(topology, 'If it has lost only its nodes.conf or has moved, add its address'));
+  if (remedies.length === 0)
+    remedies.push(
+      listRemedy(
+        topology,
+        'If a node of this shard runs with another ID or address, or was forgotten, add it',
+      ),
+    );
   if (down.length > 0) {
     const text =
       down.length === 1
@@ -232,8 +233,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     outages: recovery.outages.filter((outage) => !lost.includes(outage)),
   });
   // One command gives up all these shards, so it comes after the attempts to start each.
-  if (isRefused || lost.at(-1)?.master !== master)
-    return remedies.length > 0 ? remedies : [checkAgain(topology)];
+  if (isRefused || lost.at(-1)?.master !== master) return remedies;
   const giveUp: Remedy = {
     action: 'run',
     text:
@@ -243,7 +243,7 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
     discards: `the keys of slots ${formatRanges(SlotSet.fromRanges(lost.flatMap(({ slots }) => slots.ranges())).ranges(), ',')}`,
     command: fixLine(topology, recovery),
   };
-  return [...remedies, remedies.length === 0 ? giveUp : { ...giveUp, alternative: true }];
+  return [...remedies, { ...giveUp, alternative: true }];
 }
 
 function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
@@ -262,7 +262,10 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
     const groups = partitions.map(namesOf).join('; ');
     if (isPartitioned)
       return [
-        cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [connect]),
+        cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [
+          ...exposedMasters(topology, recovery).map(saveRemedy),
+          connect,
+        ]),
       ];
     if (reconnect === 'forgotten') return [];
     const message = 'The nodes have new addresses, and look for each other at the old ones.';
@@ -290,13 +293,26 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
   return [
     {
       ...cause(areTwoClusters ? 'two-clusters' : 'split-brain', message, nodes, [
-        ...losers.map(saveRemedy),
+        ...[...new Set([...losers, ...exposedMasters(topology, recovery)])].map(saveRemedy),
         ...next,
       ]),
       slots: rivals.flatMap(({ slots }) => slots.ranges()),
       copies: [...new Set(rivals.flatMap(({ winner, loser }) => [winner, loser]))].map(reportCopy),
     },
   ];
+}
+
+/** Masters that the majority may yet replace by a replica that lacks their last writes. */
+function exposedMasters(topology: Topology, { partitions: [main = [], ...others] }: Recovery): ClusterNode[] {
+  return others
+    .flat()
+    .filter(
+      (node) =>
+        keysOf(node) > 0 &&
+        replicasOf(topology, node.id).some(
+          (replica) => main.includes(replica) && !hasAllWritesOf(replica, node),
+        ),
+    );
 }
 
 function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {

@@ -194,6 +194,9 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
     case 'replaced':
     case 'other-cluster':
       return [
+        ...(topology.outsiders === undefined
+          ? [listRemedy(topology, 'To see which keys the new node has, add its address')]
+          : []),
         isRemovable(topology, node) ? removal(topology, node, 'Remove its old ID') : checkAgain(topology),
       ];
   }

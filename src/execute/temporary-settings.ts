@@ -88,7 +88,7 @@ export async function setBack(
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         const where = formatAddress(node.address);
-        const message = `${name} of ${where} was not restored to ${value}: ${error.message} When the node answers again, run trib call ${where} CONFIG SET ${name} ${value}`;
+        const message = `${name} of ${where} was not restored to ${value}: ${error.message} When the node answers again, run: redis-cli -h ${node.address.host} -p ${node.address.port} config set ${name} ${value}`;
         context.emit({ type: 'note', severity: 'warning', message });
       }
     }),

@@ -2,7 +2,9 @@
  * Checks whether a plan still fits the cluster. Each step is done, to do or half done; the plan is stale if the
  * cluster has changed so that a step cannot be executed. Pure.
  */
-import { nameOfNode, namesOf, nodeById, type Topology } from '../cluster/topology.ts';
+import { explain } from '../cluster/diagnosis.ts';
+import { findProblems } from '../cluster/health.ts';
+import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { kindOf } from '../steps/kinds.ts';
@@ -37,8 +39,7 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));
   if (lost.length === 0) return 'Make a new plan.';
-  const names = namesOf(lost);
-  return `Start ${names} again, then run trib resume ${seed}. If that is not possible, trib fix ${seed} --fix-with-unreachable-masters promotes replicas, and assigns slots without a replica to other masters; the keys of those slots are lost.`;
+  return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: trib resume ${seed}`;
 }
 
 /** Slots for which the plan itself settles the owner. */

@@ -35,7 +35,7 @@ export function clonesFound(clones: readonly Identity[]): TribError {
     'unsafe',
     `[ERR] Nodes ${names.slice(0, -1).join(', ')} and ${names.at(-1)} have the same node ID ${clones[0]?.id}: they were cloned with their nodes.conf.`,
     {
-      hint: 'Run CLUSTER RESET HARD on all but one of them. A master with keys needs FLUSHALL first, which deletes its data.',
+      hint: 'Run CLUSTER RESET HARD on all but one of them; keep the one that serves a cluster, if any. A master with keys needs FLUSHALL first, which deletes its data.',
     },
   );
 }

@@ -79,7 +79,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
       watchers.length >= majorityOf(votersOf(watchers)) && candidatesIn(group, watched).length > 0;
     const cure = canReplace
       ? `The Sentinels replace it: ${wait}.`
-      : 'Start it again. The Sentinels cannot replace it; the other problems give the reason.';
+      : 'The Sentinels cannot replace it; the other problems give the reason. Start it again only with its data: a master that returns empty empties its replicas.';
     return [
       ...notes,
       found('master-down', 'error', watched, `${own} does not answer (${reasonOf(master)}).`, [master], cure),
@@ -127,7 +127,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const { name, master, replicas } = watched;
   const { host, port } = master.address;
   if (replicas.length === 0) {
-    const cure = `Make a server its replica: \`redis-cli -h HOST -p PORT replicaof ${host} ${port}\`.`;
+    const cure = `Make an empty server its replica: \`redis-cli -h HOST -p PORT replicaof ${host} ${port}\`.`;
     const message = `Master ${name} (${nameOf(master)}) has no replica that could take over.`;
     return [found('master-without-replica', 'warning', watched, message, [master], cure)];
   }
@@ -181,7 +181,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       view.role === 'master'
         ? 'is a master'
         : `follows ${view.master === undefined ? 'another master' : formatAddress(view.master)}`;
-    const cure = `The Sentinels correct this after some seconds. If not: \`redis-cli -h ${host} -p ${port} replicaof ${master.address.host} ${master.address.port}\`.`;
+    const cure = `The Sentinels correct this after some seconds. If not, and its own keys are not needed: \`redis-cli -h ${host} -p ${port} replicaof ${master.address.host} ${master.address.port}\`.`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], cure)];
   }

@@ -83,14 +83,13 @@ class Operator {
       const findings = await this.#check();
       const problems = findings.filter(
         ({ kind, severity }) =>
-          severity === 'error' || ['not-serving', 'replica-without-master', 'misplaced-keys'].includes(kind),
+          severity === 'error' || ['not-serving', 'replica-without-master'].includes(kind),
       );
-      if (problems.length === 0) {
-        await this.#follow(
-          findings.flatMap(({ remedies = [] }) => remedies.filter(({ action }) => action === 'save')),
-        );
-        return rounds;
-      }
+      const warnings = findings.filter((finding) => !problems.includes(finding));
+      await this.#follow(
+        warnings.flatMap(({ remedies = [] }) => remedies.filter(({ action }) => action === 'save')),
+      );
+      if (problems.length === 0) return rounds;
       if (ownRounds === maxOwnRounds || rounds === maxRounds) {
         this.#violations.push(`not healthy after ${rounds} rounds`);
         return rounds;
@@ -149,7 +148,7 @@ class Operator {
       } else {
         isDone = await this.#act(remedy);
         hasStarted ||= isDone && action === 'start';
-        wasAsked ||= action !== 'wait' || remedy.nodes !== undefined;
+        wasAsked ||= isDone && (action !== 'wait' || remedy.nodes !== undefined);
       }
     }
     return wasAsked;

@@ -3,6 +3,8 @@
  * all other nodes forget it, and it is reset. Pure. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
 
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -133,7 +135,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} does not answer and still owns ${leaving.slotCount} slots.`,
       {
-        hint: `Promote one of its replicas (trib failover HOST:PORT REPLICA --takeover), or assign its slots to other masters: trib fix ${formatAddress(topology.seed)} --fix-with-unreachable-masters`,
+        hint: explain(findProblems(topology)),
       },
     );
   }
@@ -168,7 +170,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} is a master without slots that contains ${keys} keys.`,
       {
-        hint: 'The keys belong to slots of other nodes. If they are not needed, run FLUSHALL on it and try again.',
+        hint: `They may be the only copy. Move them to the owners of their slots: trib fix ${formatAddress(topology.seed)} --search-multiple-owners`,
       },
     );
 }

@@ -28,6 +28,8 @@ export interface FixRequest {
   /** Return half-moved slots to their owners instead of finishing their moves. */
   readonly rollBack?: boolean;
   readonly options: MoveOptions;
+  /** Slots that were open in an earlier round. A change of masters may close them and leave keys behind. */
+  readonly wereOpen?: SlotSet;
   /** Slots to leave alone. */
   readonly leave?: SlotSet;
 }
@@ -47,7 +49,7 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
   if (returns.length > 0) return planOf(topology, returns, request);
   const doubtful = slotsInDoubt(topology);
   const strays = slotsWithStrays(topology, facts);
-  if (request.searchOwners) for (const slot of strays) doubtful.add(slot);
+  for (const slot of strays) if (request.searchOwners || request.wereOpen?.has(slot)) doubtful.add(slot);
   for (const slot of request.leave ?? []) doubtful.delete(slot);
   const verdicts = judgeAll(picture, doubtful);
   const emptied = emptiedHolders(picture, verdicts, strays);

@@ -7,6 +7,7 @@
 import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
@@ -110,6 +111,7 @@ class Repair {
       withUnreachable: this.#options.withUnreachable ?? false,
       rollBack: this.#options.rollBack ?? false,
       options: this.#options.moveOptions ?? defaultMoveOptions,
+      wereOpen: new SlotSet(this.#approved?.nodes.flatMap(openSlotsOf)),
       leave: new SlotSet([...this.#left, ...moving.slots]),
     };
   }

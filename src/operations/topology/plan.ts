@@ -96,7 +96,7 @@ function refuseUnreachableNodes({ nodes }: Layout, roster: Roster): void {
   if (away.length === 0) return;
   const names = away.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError('connect', `These nodes of the topology file are unreachable: ${names}.`, {
-    hint: 'Start them, or remove them from the file.',
+    hint: 'Start them, or remove them from the file. Before you start a master, see trib check: if it returns without its data, it empties its replicas.',
   });
 }
 

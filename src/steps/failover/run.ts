@@ -151,12 +151,20 @@ async function sendFailover({ address }: NodeRef, way: FailoverWay, context: Ste
       'unsafe',
       `${formatAddress(address)} is not connected to its master, which therefore cannot hand over.`,
       {
-        hint: 'To promote it anyway, add --force. Writes that it has not received are lost.',
+        hint: 'To promote it anyway, use trib failover with --force. Writes that it has not received are lost.',
       },
     );
   }
   throw refusal(address, command, reply);
 }
+
+const afterElection =
+  ' If it was promoted within the last four node timeouts (60 s by default), wait that long, then use trib resume.';
+const strongerWays: Readonly<Record<FailoverWay, string>> = {
+  manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
+  force: `${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
+  takeover: '',
+};
 
 async function untilPromoted(
   replica: NodeRef,
@@ -189,7 +197,7 @@ async function untilPromoted(
     },
     (reason) =>
       new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-        hint: 'The slots keep their owner. See trib check. If it was promoted within the last four node timeouts (60 s by default), wait that long, then use trib resume. To promote the replica without its master, add --force; to skip the vote of the other masters too, add --takeover.',
+        hint: `The slots keep their owner. See trib check.${strongerWays[way]}`,
       }),
   );
 }

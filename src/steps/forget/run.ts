@@ -48,7 +48,7 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     },
     (reason) =>
       new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
-        hint: 'See trib check. If the node has slots, move them unreachable with trib drain or trib del-node --drain.',
+        hint: 'See trib check. If the node has slots, move them away with trib drain or trib del-node --drain.',
       }),
   );
   return sent ? 'done' : 'already';

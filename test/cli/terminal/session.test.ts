@@ -133,8 +133,7 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server', 'tmux'
     await terminal.see('q: quit');
     await live.kill(1);
     await terminal.see('took over from');
-    // All four other nodes report it.
-    await terminal.see(new RegExp(`${live.addresses[1]} is reported as failing by (\\S+,\\s+){3}\\S+\\.`));
+    await terminal.see(`Node ${live.addresses[1]} is unreachable`);
     // The last problem, once the new master serves clients.
     const settled = await terminal.see(/Masters without a replica: \S+, \S+\.\s+events/);
     await keeps(withoutOutage(withoutMeasurements(settled)), '18-watch-failover');

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { allEngines, describeOn, on } from '../helpers/engines.ts';
+import { searchOutage } from './search.ts';
+
+describeOn(allEngines, (engine) => {
+  it.each(engine === 'bundled' ? [5, 6, 7, 8, 9, 10] : [5])(
+    'the advice of trib check brings the keys back (seed %i)',
+    async (seed) => {
+      const { violations, log } = await searchOutage(seed, on(engine).engine);
+      expect(violations, log.join('\n')).toEqual([]);
+    },
+  );
+});
