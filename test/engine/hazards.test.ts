@@ -1,7 +1,7 @@
 /**
  * Each hazard against each command that it can affect, with MIGRATE and atomic migration. The result must be a refusal
- * before any change, a clean stop, or success, and every key is compared. Real servers run a sample of the commands,
- * or all with TRIB_HAZARDS=all.
+ * before any change, a clean stop, or success, and every key is compared. The tiers run a sample of the
+ * commands, and `npm run test:hazards` runs all.
  */
 import { expect, it } from 'vitest';
 import { fix, type MoveOptions, type OperationOptions } from '../../src/index.ts';
@@ -262,11 +262,13 @@ const hazards: readonly Hazard[] = [
   },
 ];
 
-async function undergo(hazard: Hazard, scene: Scene): Promise<void> {
+async function undergo(hazard: Hazard, command: CommandName, scene: Scene): Promise<void> {
   const { when, result, code = result === 'done' ? 0 : 5 } = hazard;
   if (hazard.hasLargeKey) await scene.addLargeKey();
   await scene.prepare();
   if (when === undefined) await hazard.cause(scene);
+  // A plan records which nodes were full caches when it was made.
+  if (hazard.cause === fillCache && command === 'apply') await scene.prepare();
   const before = await scene.state();
   const evictedBefore = await infoOf(scene.target, 'evicted_keys');
   const ran = await runToEnd(
@@ -305,11 +307,16 @@ async function undergo(hazard: Hazard, scene: Scene): Promise<void> {
   await hazard.afterwards?.(scene, ran);
 }
 
+/** The commands that move slots share most of their code, so they take turns. */
+function isInSample(engine: TestEngine, command: CommandName, turn: number): boolean {
+  if (command === 'reshard' || process.env['TRIB_HAZARDS'] === 'all') return true;
+  if (engine === 'redis-server') return command === 'import' || command === 'restore';
+  return engine === 'bundled' && (promotions.includes(command) || command === moves[turn % moves.length]);
+}
+
 describeOn(allEngines, (engine) => {
-  const sample = engine === 'redis-server' ? ['reshard', 'import', 'restore', 'failover'] : ['reshard'];
-  for (const hazard of hazards) {
-    const isWhole = engine === 'bundled' || process.env['TRIB_HAZARDS'] === 'all';
-    for (const command of hazard.commands.filter((each) => isWhole || sample.includes(each))) {
+  for (const [turn, hazard] of hazards.entries()) {
+    for (const command of hazard.commands.filter((each) => isInSample(engine, each, turn))) {
       for (const way of waysOf(engine, command).filter(
         (each) => hazard.appliesTo?.(engine, each) !== false,
       )) {
@@ -319,7 +326,11 @@ describeOn(allEngines, (engine) => {
           isQuick ? {} : needs('time'),
           async ({ onTestFinished }) => {
             const { hasReplicas } = hazard;
-            await undergo(hazard, await Scene.start({ engine, command, way, hasReplicas }, onTestFinished));
+            await undergo(
+              hazard,
+              command,
+              await Scene.start({ engine, command, way, hasReplicas }, onTestFinished),
+            );
           },
         );
       }

@@ -274,7 +274,7 @@ export class Scene {
 
   /** Keys that a client does not find with their value: in the cluster, or else on the source of an import. */
   async lostKeys(): Promise<string[]> {
-    const first = this.target.isRunning ? this.target : (this.cluster.nodes[0] as TestNode);
+    const first = this.cluster.nodes.slice(0, 2).findLast(({ isRunning }) => isRunning) as TestNode;
     const keys = [...this.data.keys()];
     const found = await read(first.port, keys);
     const kept = this.#options.command === 'import' ? await read(this.source.port, keys) : undefined;

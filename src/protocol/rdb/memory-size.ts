@@ -1,24 +1,29 @@
 /**
- * Estimates the memory that a key of an RDB file takes in a server, from the lengths of its parts and without
- * decompressing them. The numbers were measured on the servers.
+ * Estimates the memory that a key of an RDB file takes in a server, from the lengths of its parts.
+ * The numbers were measured on the servers.
  */
+
 import { ByteReader } from '../../core/bytes.ts';
 import type { InfoFields } from '../text/info.ts';
-import { versionOf } from '../text/server-replies.ts';
+import { isBundledNode, versionOf } from '../text/server-replies.ts';
 import { readLength, readLengthOrEncoding } from './lengths.ts';
 import type { RawObject } from './raw-object.ts';
 import type { RdbKey } from './scanner.ts';
+import { readBytes } from './strings.ts';
 
 /** Bytes for each key, for its expiry time, and for each element of a hash table. */
 interface Overhead {
   readonly key: number;
   readonly expiry: number;
   readonly element: number;
+  /** The bundled node keeps each entry of a listpack as an object of its own. */
+  readonly unpacks?: true;
 }
 
 const overheads = new WeakMap<InfoFields, Overhead>();
 
 function overheadOf(server: InfoFields): Overhead {
+  if (isBundledNode(server)) return { key: 116, expiry: 48, element: 90, unpacks: true };
   const { brand, major, minor } = versionOf(server);
   // Valkey 8.1 and Redis 8.2 store the name of a key inside its object.
   if (major > 8 || (major === 8 && minor >= (brand === 'valkey' ? 1 : 2)))
@@ -42,13 +47,18 @@ const [SET, HASH, SORTED_SET, ZIPLIST_NODES, QUICKLIST] = [2, 4, 5, 14, 18];
 /** Strings, and small collections that are one ziplist, listpack or intset. */
 const singleStrings = new Set([0, 9, 10, 11, 12, 13, 16, 17, 20]);
 const streams = new Set([15, 19, 21, 26, 27]);
+const PACKED_NODE = 2;
+const listpackCountAt = 4;
+/** In the bundled node, by type: hash, sorted set, list, set. */
+const unpackedEntryBytes: Readonly<Record<number, number>> = { 16: 40, 17: 56, 18: 26, 20: 98 };
+const unpackedBytes = 280;
 const skipListNodeBytes = 54;
 const listNodeBytes = 48;
 const streamBytes = 200;
 /** For types that are not examined. */
 const expansion = 3;
 
-function valueBytes({ type, body }: RawObject, { element }: Overhead): number {
+function valueBytes({ type, body }: RawObject, { element, unpacks }: Overhead): number {
   const reader = new ByteReader(body);
   const string = (): number => allocated(skipString(reader));
   const sumOf = (bytesOfItem: () => number): number => {
@@ -56,7 +66,13 @@ function valueBytes({ type, body }: RawObject, { element }: Overhead): number {
     for (let left = readLength(reader); left > 0; left--) bytes += bytesOfItem();
     return bytes;
   };
-  if (singleStrings.has(type)) return string();
+  const entryBytes = unpacks && unpackedEntryBytes[type];
+  const packed = (): number => {
+    if (entryBytes === undefined) return string();
+    const listpack = readBytes(reader);
+    return unpackedBytes + listpack.length + entryBytes * listpack.readUInt16LE(listpackCountAt);
+  };
+  if (singleStrings.has(type)) return packed();
   if (streams.has(type)) return streamBytes + sumOf(() => string() + string());
   switch (type) {
     case SET:
@@ -72,8 +88,8 @@ function valueBytes({ type, body }: RawObject, { element }: Overhead): number {
     case ZIPLIST_NODES:
     case QUICKLIST:
       return sumOf(() => {
-        if (type === QUICKLIST) readLength(reader);
-        return listNodeBytes + string();
+        const isPacked = type === QUICKLIST && readLength(reader) === PACKED_NODE;
+        return listNodeBytes + (isPacked ? packed() : string());
       });
     default:
       return body.length * expansion;

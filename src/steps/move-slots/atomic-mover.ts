@@ -13,7 +13,7 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
+import { isLoading, isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isUnderWay,
   keysSent,
@@ -158,7 +158,9 @@ export class AtomicMover {
     let isCancelled = false;
     let retryingSinceMs: number | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
-      const [list, persistence] = await this.#starter.demandAll(questions, { repeatable: true });
+      const [list, persistence] = (await unlessLoading(
+        this.#starter.demandAll(questions, { repeatable: true }),
+      )) ?? [[]];
       const migration = this.#ownOf(list).find(({ id }) => id === started.id);
       if (migration === undefined) {
         // A source that gave away its last slot becomes a replica, and forgets its migrations.
@@ -241,8 +243,10 @@ export class AtomicMover {
     await poll(
       { ...this.#context, signal: undefined },
       async () => {
-        const views = await Promise.all([target, source].map(askLines));
-        const lacks = views.findIndex((lines) => !ownsAll(step.target.id, slots, lines));
+        const views = await Promise.all([askLines(target), unlessLoading(askLines(source))]);
+        const lacks = views.findIndex(
+          (lines) => lines !== undefined && !ownsAll(step.target.id, slots, lines),
+        );
         if (lacks < 0) return undefined;
         const { address } = lacks === 0 ? target : source;
         return `${formatAddress(address)} does not list the target as their owner`;
@@ -256,4 +260,12 @@ export class AtomicMover {
 function ownsAll(nodeId: string, slots: readonly SlotRange[], lines: readonly NodeLine[]): boolean {
   const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
   return [...SlotSet.fromRanges(slots)].every((slot) => owned.has(slot));
+}
+
+/** Undefined if the node is loading: a source that gave away its last slot loads the data of the target. */
+function unlessLoading<T>(answer: Promise<T>): Promise<T | undefined> {
+  return answer.catch((error: unknown) => {
+    if (error instanceof TribError && isLoading(error.message)) return undefined;
+    throw error;
+  });
 }
