@@ -23,34 +23,45 @@ const reshardedSlots = '4000';
 const ourRounds = 3;
 const goal = 20;
 
-/** Runs a tool and returns its duration in ms. */
-type Tool = (seed: string, ids: readonly string[]) => number;
+/** Each operation returns its duration in ms. */
+interface Tool {
+  reshard(seed: string, from: string, to: string): number;
+  rebalance(seed: string): number;
+}
 
 const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words, '--yes']);
 const peer = (...words: string[]): number =>
   timeCommand(redisCli, ['--cluster', ...words, '--cluster-pipeline', '100', '--cluster-yes']);
 
+const ourTool: Tool = {
+  reshard: (seed, from, to) => trib('reshard', seed, '--from', from, '--to', to, '--slots', reshardedSlots),
+  rebalance: (seed) => trib('rebalance', seed, '--use-empty-masters'),
+};
+const peerTool: Tool = {
+  reshard: (seed, from, to) =>
+    peer('reshard', seed, '--cluster-from', from, '--cluster-to', to, '--cluster-slots', reshardedSlots),
+  rebalance: (seed) => peer('rebalance', seed, '--cluster-use-empty-masters'),
+};
+
 export async function redis8Rows(): Promise<Row[]> {
+  const ours: Record<keyof Tool, Run>[] = [];
+  for (let round = 0; round < ourRounds; round++) ours.push(await runOnNewCluster(ourTool));
+  const theirs = await runOnNewCluster(peerTool);
   return [
-    ...(await compare(
-      `reshard of ${reshardedSlots} slots`,
-      (seed, [from = '', to = '']) =>
-        trib('reshard', seed, '--from', from, '--to', to, '--slots', reshardedSlots),
-      (seed, [from = '', to = '']) =>
-        peer('reshard', seed, '--cluster-from', from, '--cluster-to', to, '--cluster-slots', reshardedSlots),
-    )),
-    ...(await compare(
+    ...rowsOf(
+      `reshard of ${reshardedSlots} slots, six masters`,
+      ours.map((runs) => runs.reshard),
+      theirs.reshard,
+    ),
+    ...rowsOf(
       'rebalance from three to six masters',
-      (seed) => trib('rebalance', seed, '--use-empty-masters'),
-      (seed) => peer('rebalance', seed, '--cluster-use-empty-masters'),
-    )),
+      ours.map((runs) => runs.rebalance),
+      theirs.rebalance,
+    ),
   ];
 }
 
-async function compare(name: string, ourTool: Tool, peerTool: Tool): Promise<Row[]> {
-  const ours: Run[] = [];
-  for (let round = 0; round < ourRounds; round++) ours.push(await runOnNewCluster(ourTool));
-  const theirs = await runOnNewCluster(peerTool);
+function rowsOf(name: string, ours: readonly Run[], theirs: Run): Row[] {
   const waitMs = median(ours.map((run) => run.waitMs));
   const keys = (keysEach * SLOT_COUNT).toLocaleString('en');
   return [
@@ -77,27 +88,36 @@ interface Run {
 }
 
 /** Throws unless every key is right afterwards. */
-async function runOnNewCluster(tool: Tool): Promise<Run> {
+async function runOnNewCluster(tool: Tool): Promise<Record<keyof Tool, Run>> {
   const servers = await sixMasters('redis-8.8', fillings);
   try {
     const ports = servers.nodes.map(({ port }) => port);
-    const ids = await idsOf(servers);
-    const tags = slotTags();
-    // A client on each master with keys. It writes, because the handover of slots pauses only writes.
-    const watches = await Promise.all(
-      fillings.map(({ master, firstSlot, slots }) => {
-        const writes = [firstSlot, firstSlot + slots - 1].map(
-          (slot) => `SET {${tags[slot]}}:0 ${'x'.repeat(bytesEach)}`,
-        );
-        return watchReplies(ports[master] ?? 0, writes, 2);
-      }),
-    );
-    const tookMs = tool(servers.addresses[0] ?? '', ids);
-    const waitMs = Math.max(...(await Promise.all(watches.map((watch) => watch.end()))));
+    const [seed = ''] = servers.addresses;
+    const [first = '', second = ''] = await idsOf(servers);
+    const reshard = await withClients(ports, () => tool.reshard(seed, first, second));
+    ourTool.reshard(seed, second, first);
     await untilAgreed(ports);
+    const rebalance = await withClients(ports, () => tool.rebalance(seed));
     await expectFilled(servers, fillings);
-    return { tookMs, waitMs };
+    return { reshard, rebalance };
   } finally {
     await servers.stop();
   }
+}
+
+async function withClients(ports: readonly number[], operation: () => number): Promise<Run> {
+  const tags = slotTags();
+  // A client on each master with keys. It writes, because the handover of slots pauses only writes.
+  const watches = await Promise.all(
+    fillings.map(({ master, firstSlot, slots }) => {
+      const writes = [firstSlot, firstSlot + slots - 1].map(
+        (slot) => `SET {${tags[slot]}}:0 ${'x'.repeat(bytesEach)}`,
+      );
+      return watchReplies(ports[master] ?? 0, writes, 2);
+    }),
+  );
+  const tookMs = operation();
+  const waitMs = Math.max(...(await Promise.all(watches.map((watch) => watch.end()))));
+  await untilAgreed(ports);
+  return { tookMs, waitMs };
 }
