@@ -389,12 +389,12 @@ async function heldOn(
   return held;
 }
 
-/** Returns a test for the closed slots in which COUNTKEYSINSLOT of this server finds no keys although it may have some. */
+/** Returns a test for the slots in which COUNTKEYSINSLOT of this server finds no keys although it may have some. */
 async function uncountedOn(member: ClusterMember): Promise<(slot: number) => boolean> {
   const hides = hidesUnownedKeys(versionOf(parseInfo(await member.text('INFO', 'server'))));
   const own = parseNodes(await member.text('CLUSTER', 'NODES')).find(({ flags }) => flags.includes('myself'));
   const others = SlotSet.fromRanges(own?.slots ?? []);
-  for (const { slot } of [...(own?.importing ?? []), ...(own?.migrating ?? [])]) others.add(slot);
+  for (const { slot } of own?.importing ?? []) others.add(slot);
   return (slot) => hides && !others.has(slot);
 }
 
