@@ -1,14 +1,25 @@
 /** Backups and restores of what is not a plain RDB file of a known version: future formats and append only files. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import type { TribError } from '../../src/core/errors.ts';
+import { freePorts } from '../../src/core/ports.ts';
+import { systemRandom } from '../../src/core/random.ts';
 import { BackupFolder } from '../../src/execute/backup/folder.ts';
 import { restore } from '../../src/operations/restore/run.ts';
 import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
+import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { describeOn, isRedis6, needs, programOf, serversAnd, type TestEngine } from '../helpers/engines.ts';
 import { outputOf, tribScript } from '../helpers/run.ts';
@@ -114,7 +125,8 @@ async function dataFoldersOf(engine: TestEngine): Promise<{ rewritten: string; d
   );
   cpSync(data, rewritten, { recursive: true });
   await server.client.text('SAVE');
-  await server.client.text('MSET', 'a', '1', 'b', '2');
+  await server.client.text('SET', 'a', '1');
+  await server.client.text('SET', 'b', '2');
   return { rewritten, data };
 }
 
@@ -151,18 +163,39 @@ describe('An append only file', () => {
   });
 });
 
+/** Runs the commands of the refusal, and restores their result. */
+async function followAdvice(path: string, engine: TestEngine): Promise<void> {
+  const { hint = '' } = await refusalOf(path);
+  const [port] = await freePorts(1, systemRandom);
+  const server = engine === 'bundled' ? `${process.execPath} ${tribScript} node` : programOf(engine);
+  const script = hint
+    .split('\n')
+    .filter((line) => line.startsWith('  '))
+    .join('\n')
+    .replace('redis-server', server)
+    .replace(/cluster-port \d+/, `cluster-port ${port}`);
+  const TMPDIR = newFolder();
+  await outputOf('bash', ['-c', script], { env: { TMPDIR } });
+  expect(await restoreFrom(join(TMPDIR, readdirSync(TMPDIR).join(), 'dump.rdb'))).toBe('');
+}
+
 describeOn(['bundled', ...serversAnd('redis-6.2')], (engine) => {
   it('The advised commands convert an append only file', needs('redis-cli', 'bash'), async () => {
     const { data } = await dataFoldersOf(engine);
-    const { hint = '' } = await refusalOf(join(data, isRedis6(engine) ? 'appendonly.aof' : 'appendonlydir'));
-    const script = hint
-      .split('\n')
-      .filter((line) => line.startsWith('  '))
-      .join('\n');
-    const server = engine === 'bundled' ? `${process.execPath} ${tribScript} node` : programOf(engine);
-    const TMPDIR = newFolder();
-    await outputOf('bash', ['-c', script.replace('redis-server', server)], { env: { TMPDIR } });
-    expect(await restoreFrom(join(TMPDIR, readdirSync(TMPDIR).join(), 'dump.rdb'))).toBe('');
+    await followAdvice(join(data, isRedis6(engine) ? 'appendonly.aof' : 'appendonlydir'), engine);
     expect(await values()).toEqual(['1', '2']);
   });
 });
+
+it(
+  'The advised commands do not revive keys that Redis has trimmed',
+  needs('redis-8.8', 'redis-cli', 'bash'),
+  async () => {
+    const { data } = await dataFoldersOf('redis-8.8');
+    const slot = String(keySlot('b'));
+    const words = ['TRIMSLOTS', 'RANGES', '1', slot, slot].map((word) => `$${word.length}\r\n${word}\r\n`);
+    appendFileSync(join(data, 'appendonlydir/appendonly.aof.2.incr.aof'), `*5\r\n${words.join('')}`);
+    await followAdvice(data, 'redis-8.8');
+    expect(await values()).toEqual(['1', null]);
+  },
+);

@@ -2,6 +2,7 @@
  * Recognises append only files, so that a restore never takes their snapshot for the whole data. The commands after
  * the snapshot need a server to replay them; the refusal has the shell commands for that.
  */
+import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { TribError } from '../../core/errors.ts';
@@ -80,15 +81,19 @@ export async function wholeSnapshotOf({ stem, parts, hasManifest }: AppendOnly):
   if (!hasManifest && (increments.length === 0 || placeOf(base) > 0))
     throw incomplete(`${base} is only a part of an append only file, and its manifest is missing.`);
   if (hasManifest && base.endsWith('.rdb') && sizes.every((size) => size === 0)) return base;
-  throw needsReplay(stem, parts);
+  throw await needsReplay(stem, parts);
 }
 
 async function sizeOfPart(part: string): Promise<number> {
   try {
     return (await stat(part)).size;
   } catch (error) {
-    throw incomplete(`Cannot read ${part}, a part of the append only file: ${reasonOf(error)}.`);
+    throw unreadablePart(part, error);
   }
+}
+
+function unreadablePart(part: string, error: unknown): TribError {
+  return incomplete(`Cannot read ${part}, a part of the append only file: ${reasonOf(error)}.`);
 }
 
 function incomplete(message: string): TribError {
@@ -113,34 +118,51 @@ export async function beginsAppendOnly(file: string): Promise<boolean> {
   }
 }
 
-export function needsReplay(stem: string, parts: readonly string[]): TribError {
+export async function needsReplay(stem: string, parts: readonly string[]): Promise<TribError> {
   return new TribError(
     'unsafe',
     `${stem} is an append only file (AOF) with commands that only a server can replay.`,
     {
-      hint: `Nothing was restored. ${howToConvert(parts)}`,
+      hint: `Nothing was restored. ${await howToConvert(parts)}`,
     },
   );
 }
 
-export function hasBoth(snapshot: string, { stem, parts }: AppendOnly): TribError {
+export async function hasBoth(snapshot: string, { stem, parts }: AppendOnly): Promise<TribError> {
   return new TribError(
     'unsafe',
     `${snapshot} may lack writes that are in the append only file (AOF) ${stem}.`,
     {
-      hint: `Nothing was restored. To restore only the snapshot, name that file instead of its folder.\n${howToConvert(parts)}`,
+      hint: `Nothing was restored. To restore only the snapshot, name that file instead of its folder.\n${await howToConvert(parts)}`,
     },
   );
 }
 
-/** Servers of all versions load the parts as one file. This one has no TCP port and works on a copy. */
-function howToConvert(parts: readonly string[]): string {
+/** Servers of all versions load the parts as one file. This one has no TCP port for clients and works on a copy. */
+async function howToConvert(parts: readonly string[]): Promise<string> {
+  const needsCluster = (await Promise.all(parts.map(trimsSlots))).includes(true);
+  const mode = needsCluster ? ' --cluster-enabled yes --bind 127.0.0.1 --cluster-port 29999' : '';
   return [
     'To convert the AOF, run this with the server and modules that wrote it:',
     `  d=$(mktemp -d) && mkdir "$d/aof" && cat ${parts.map(shellWord).join(' ')} > "$d/aof/appendonly.aof" && {`,
-    '    redis-server --dir "$d/aof" --appendonly yes --port 0 --unixsocket "$d/s" --save "" &',
+    `    redis-server --dir "$d/aof" --appendonly yes --port 0 --unixsocket "$d/s" --save ""${mode} &`,
     '    while sleep 1 && kill -0 $! && ! redis-cli -s "$d/s" save | grep -x OK; do :; done',
     '    kill $! && mv "$d/aof/dump.rdb" "$d"; }',
     'Then run: trib restore "$d/dump.rdb" HOST:PORT',
   ].join('\n');
+}
+
+/** Redis logs TRIMSLOTS after an atomic migration. Outside cluster mode it fails, and keys that have moved return. */
+async function trimsSlots(part: string): Promise<boolean> {
+  const command = '\r\nTRIMSLOTS\r\n';
+  let text = '';
+  try {
+    for await (const chunk of createReadStream(part, 'latin1')) {
+      text = text.slice(-command.length) + chunk;
+      if (text.includes(command)) return true;
+    }
+    return false;
+  } catch (error) {
+    throw unreadablePart(part, error);
+  }
 }

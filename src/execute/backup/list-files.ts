@@ -55,7 +55,7 @@ export async function listFiles(given: string): Promise<ListedFile[]> {
     .map((name) => join(dir, name));
   const logs = await appendOnlyOfServer(dir);
   if (logs[0] !== undefined) {
-    if (files[0] !== undefined) throw hasBoth(files[0], logs[0]);
+    if (files[0] !== undefined) throw await hasBoth(files[0], logs[0]);
     return listAppendOnly(dir, logs);
   }
   if (files.length === 0) {

@@ -33,7 +33,7 @@ export async function verifyFile(
   const { bytes, sha256 } = await readSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
       const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
-      throw mayHaveCommands ? needsReplay(file, [file]) : error;
+      throw mayHaveCommands ? await needsReplay(file, [file]) : error;
     },
   );
   if (expected !== undefined && (expected.bytes !== bytes || expected.sha256 !== sha256)) {
