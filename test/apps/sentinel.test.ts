@@ -35,7 +35,7 @@ while not select.select([sys.stdin], [], [], 0.05)[0]:
 print(master.get("written").decode(), flush=True)
 `;
 
-describe('a failover by Sentinels', () => {
+describe('a failover by Sentinels', needs('time'), () => {
   let group: SentinelGroup;
   let ends: (() => unknown)[];
 

@@ -34,7 +34,11 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
     let live: LiveCluster;
     let first: string;
     beforeAll(async () => {
-      live = await startCluster(3, { engine, directives: [['cluster-slot-stats-enabled', 'yes']] });
+      live = await startCluster(3, {
+        engine,
+        processes: true,
+        directives: [['cluster-slot-stats-enabled', 'yes']],
+      });
       first = live.addresses[0] ?? '';
     });
     afterAll(() => live?.stop());

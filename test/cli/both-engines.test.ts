@@ -32,8 +32,11 @@ describe.each([
     rmSync(dir, { recursive: true });
   });
 
-  async function expectMove(words: readonly string[], slotsOfLast: number): Promise<void> {
-    const { code, stderr } = await trib([...words, '--engine', engine, '--yes']);
+  const expectMove = (words: readonly string[], slotsOfLast: number): Promise<void> =>
+    expectDone([...words, '--engine', engine], slotsOfLast);
+
+  async function expectDone(words: readonly string[], slotsOfLast: number): Promise<void> {
+    const { code, stderr } = await trib([...words, '--yes']);
     expect([code, stderr]).toEqual([0, '']);
     expect(countSlots(cluster.nodes[3]?.slots ?? [])).toBe(slotsOfLast);
     const moves = cluster.events.flatMap((event) =>
@@ -48,6 +51,15 @@ describe.each([
 
   it('trib reshard moves slots', () =>
     expectMove(['reshard', first, '--from', first, '--to', last, '--slots', '500'], 4596));
+
+  it('trib resume finishes a reshard that its source refused', async () => {
+    cluster.failNext(command, 'ERR refused by the test', Number.POSITIVE_INFINITY);
+    const ends = ['--from', first, '--to', last, '--slots', '500'];
+    const refused = await trib(['reshard', first, ...ends, '--engine', engine, '--yes']);
+    expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining('refused by the test')]);
+    await cluster.heal();
+    await expectDone(['resume', first], 4596);
+  });
 
   it('trib rebalance follows weights', () =>
     expectMove(['rebalance', first, '--weight', `${first}=0.75,${last}=1.25`], 5120));

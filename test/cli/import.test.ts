@@ -84,7 +84,7 @@ describeOnRedis7('trib import', (redis7) => {
     await expect([...rest, ...sortedLines].join('\n')).toMatchFileSnapshot('../transcripts/import.txt');
   });
 
-  it('--copy keeps the keys on the source; the next run skips identical keys', async () => {
+  it('--copy keeps the keys on the source; the next run skips identical keys', needs('time'), async () => {
     const expected = await load();
     const copied = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
     expect(copied).toMatchObject({ ok: true, operation: 'import', keys: { written: keyCount, already: 0 } });

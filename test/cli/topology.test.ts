@@ -109,59 +109,62 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
     ]);
   });
 
-  it('apply makes all kinds of changes under traffic without losing a key', async () => {
-    await loadDataset(live.ports[0] ?? 0, dataset);
-    const before = JSON.parse((await trib(['diff', turned, '--json'])).stdout);
-    expect(before.differences.map(({ kind }: { kind: string }) => kind).sort()).toEqual(
-      [
-        'role',
-        'role',
-        'role',
-        'missing',
-        'role',
-        'missing',
-        'extra',
-        'slots',
-        'slots',
-        'slots',
-        'slots',
-      ].sort(),
-    );
-    const traffic = startTraffic(live.ports[2] ?? 0, 4);
-    const applied = await trib(['apply', turned, '--yes'], { timeoutMs: 120_000 });
-    const { lostWrites, wrongReads, writes } = await traffic.stop();
-    expect([applied.code, applied.stderr]).toEqual([0, '']);
-    await expect(said(applied.stdout)).toMatchFileSnapshot('../transcripts/apply-topology.txt');
-    expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
-    expect(writes).toBeGreaterThan(0);
-    await expectNothingLost(live.ports[4] ?? 0, dataset);
-  });
+  // These build on each other, and take too long for npm test.
+  if (redis7.engine === 'redis-server') {
+    it('apply makes all kinds of changes under traffic without losing a key', async () => {
+      await loadDataset(live.ports[0] ?? 0, dataset);
+      const before = JSON.parse((await trib(['diff', turned, '--json'])).stdout);
+      expect(before.differences.map(({ kind }: { kind: string }) => kind).sort()).toEqual(
+        [
+          'role',
+          'role',
+          'role',
+          'missing',
+          'role',
+          'missing',
+          'extra',
+          'slots',
+          'slots',
+          'slots',
+          'slots',
+        ].sort(),
+      );
+      const traffic = startTraffic(live.ports[2] ?? 0, 4);
+      const applied = await trib(['apply', turned, '--yes'], { timeoutMs: 120_000 });
+      const { lostWrites, wrongReads, writes } = await traffic.stop();
+      expect([applied.code, applied.stderr]).toEqual([0, '']);
+      await expect(said(applied.stdout)).toMatchFileSnapshot('../transcripts/apply-topology.txt');
+      expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
+      expect(writes).toBeGreaterThan(0);
+      await expectNothingLost(live.ports[4] ?? 0, dataset);
+    });
 
-  it('apply removes nodes that are not in the file only with --prune', async () => {
-    const left = await trib(['diff', turned]);
-    expect([left.code, said(left.stdout)]).toEqual([
-      1,
-      '>>> The cluster differs from the topology file:\n  - 127.0.0.1:7006 is in the cluster (a replica) but not in the file.\n',
-    ]);
-    const pruned = await trib(['apply', turned, '--prune', '--yes', '--json']);
-    expect([pruned.code, JSON.parse(pruned.stdout).differences]).toEqual([0, []]);
-    expect((await trib(['diff', turned])).code).toBe(0);
-    expect((await trib(['check', live.addresses[0] ?? ''])).stdout).not.toContain(live.idOf(5));
-  });
+    it('apply removes nodes that are not in the file only with --prune', async () => {
+      const left = await trib(['diff', turned]);
+      expect([left.code, said(left.stdout)]).toEqual([
+        1,
+        '>>> The cluster differs from the topology file:\n  - 127.0.0.1:7006 is in the cluster (a replica) but not in the file.\n',
+      ]);
+      const pruned = await trib(['apply', turned, '--prune', '--yes', '--json']);
+      expect([pruned.code, JSON.parse(pruned.stdout).differences]).toEqual([0, []]);
+      expect((await trib(['diff', turned])).code).toBe(0);
+      expect((await trib(['check', live.addresses[0] ?? ''])).stdout).not.toContain(live.idOf(5));
+    });
 
-  it('trib resume finishes apply after kill -9', async () => {
-    const killed = await killedAtFirstSlot(['apply', zoned, '--prune', '--yes']);
-    expect(killed.code).toBe(null);
-    const rest = await trib(['resume', live.addresses[2] ?? '', '--yes', '--json'], { timeoutMs: 120_000 });
-    expect([rest.code, rest.stderr]).toEqual([0, '']);
-    expect(JSON.parse(rest.stdout)).toMatchObject({ ok: true, operation: 'topology', outcome: 'done' });
-    expect((await trib(['apply', zoned, '--prune', '--yes'])).code).toBe(0);
-    const same = await trib(['diff', zoned]);
-    expect([same.code, said(same.stdout)]).toEqual([0, '[OK] The cluster matches the topology file.\n']);
-    await expectNothingLost(live.ports[4] ?? 0, dataset);
-    // The removed nodes know no other nodes.
-    expect(await slotsOf(live, 6)).toBe('');
-  });
+    it('trib resume finishes apply after kill -9', async () => {
+      const killed = await killedAtFirstSlot(['apply', zoned, '--prune', '--yes']);
+      expect(killed.code).toBe(null);
+      const rest = await trib(['resume', live.addresses[2] ?? '', '--yes', '--json'], { timeoutMs: 120_000 });
+      expect([rest.code, rest.stderr]).toEqual([0, '']);
+      expect(JSON.parse(rest.stdout)).toMatchObject({ ok: true, operation: 'topology', outcome: 'done' });
+      expect((await trib(['apply', zoned, '--prune', '--yes'])).code).toBe(0);
+      const same = await trib(['diff', zoned]);
+      expect([same.code, said(same.stdout)]).toEqual([0, '[OK] The cluster matches the topology file.\n']);
+      await expectNothingLost(live.ports[4] ?? 0, dataset);
+      // The removed nodes know no other nodes.
+      expect(await slotsOf(live, 6)).toBe('');
+    });
+  }
 
   it.each<[string, string, readonly string[], number, string]>([
     [

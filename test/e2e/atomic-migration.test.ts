@@ -1,11 +1,12 @@
 /** Tests atomic slot migration on Valkey 9 and bundled nodes: complete data, and recovery after failures. */
+
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { parseNodes } from '../../src/protocol/text/nodes.ts';
 import { loadAllTypesIntoCluster } from '../helpers/all-types.ts';
 import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
 import { compareCopies, copiesOn } from '../helpers/copies.ts';
-import { describeOn } from '../helpers/engines.ts';
+import { describeOn, needs } from '../helpers/engines.ts';
 import { expectNoErrors, expectUndisturbed } from '../helpers/intact.ts';
 import { RawConnection } from '../helpers/raw-connection.ts';
 import { signalled, trib } from '../helpers/run.ts';
@@ -37,6 +38,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   beforeAll(async () => {
     live = await startCluster(6, {
       engine,
+      processes: true,
       replicas: 1,
       directives: [
         ['repl-diskless-sync-delay', '0'],
@@ -111,53 +113,61 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     return found.sort();
   };
 
-  it('Slots arrive with every type of key and exact times to live while clients write', async () => {
-    const [source, target] = [await ownerOf(0), await ownerOf(16_383)];
-    const expireAtMs = Date.now() + 3_600_123;
-    await loadAllTypesIntoCluster(source.port, 1000, expireAtMs, seed);
-    const fieldKey = `{${tags[5]}}:fields`;
-    await call(source.port, 'HSET', fieldKey, 'brief', '1', 'lasting', '2');
-    await call(source.port, 'HPEXPIREAT', fieldKey, expireAtMs, 'FIELDS', 1, 'brief');
-    const before = [await plainCopies(await mastersNow()), await streams()] as const;
-    expect(before[0].size).toBeGreaterThan(890);
-    expect(before[1].length).toBe(100);
-    const traffic = startTraffic(source.port);
-    await until(() => traffic.writes > 200, 'traffic');
-    const ran = await trib(reshard(source.id, target.id, 3000));
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    await expectUndisturbed(traffic);
+  it(
+    'Slots arrive with every type of key and exact times to live while clients write',
+    needs('time'),
+    async () => {
+      const [source, target] = [await ownerOf(0), await ownerOf(16_383)];
+      const expireAtMs = Date.now() + 3_600_123;
+      await loadAllTypesIntoCluster(source.port, 1000, expireAtMs, seed);
+      const fieldKey = `{${tags[5]}}:fields`;
+      await call(source.port, 'HSET', fieldKey, 'brief', '1', 'lasting', '2');
+      await call(source.port, 'HPEXPIREAT', fieldKey, expireAtMs, 'FIELDS', 1, 'brief');
+      const before = [await plainCopies(await mastersNow()), await streams()] as const;
+      expect(before[0].size).toBeGreaterThan(890);
+      expect(before[1].length).toBe(100);
+      const traffic = startTraffic(source.port);
+      await until(() => traffic.writes > 200, 'traffic');
+      const ran = await trib(reshard(source.id, target.id, 3000));
+      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      await expectUndisturbed(traffic);
 
-    expect((await ownerOf(5)).port).toBe(target.port);
-    const connection = await RawConnection.open(target.port);
-    expect(await connection.call('HPEXPIRETIME', fieldKey, 'FIELDS', 2, 'brief', 'lasting')).toEqual([
-      expireAtMs,
-      -1,
-    ]);
-    connection.close();
-    expect(compareCopies(before[0], await plainCopies(await mastersNow()))).toEqual([]);
-    expect(await streams()).toEqual(before[1]);
-    await expectNoErrors(target.port);
-  }, 60_000);
+      expect((await ownerOf(5)).port).toBe(target.port);
+      const connection = await RawConnection.open(target.port);
+      expect(await connection.call('HPEXPIRETIME', fieldKey, 'FIELDS', 2, 'brief', 'lasting')).toEqual([
+        expireAtMs,
+        -1,
+      ]);
+      connection.close();
+      expect(compareCopies(before[0], await plainCopies(await mastersNow()))).toEqual([]);
+      expect(await streams()).toEqual(before[1]);
+      await expectNoErrors(target.port);
+    },
+  );
 
-  it('Slots move with MIGRATE if several databases have keys, since Valkey would lose writes', async () => {
-    const [source, target] = [await ownerOf(10_000), await ownerOf(16_383)];
-    await flush();
-    for (const database of databases)
-      await loadAllTypesIntoCluster(source.port, 200, Date.now() + 3_600_000, seed + database, database);
-    const refused = await trib(reshard(source.id, target.id, 300));
-    expect([refused.code, refused.stdout]).toEqual([5, expect.stringContaining('keys in databases 1, 3')]);
-    const before = withoutTraffic(await copiesOn(await mastersNow(), databases));
-    const traffic = startTraffic(source.port);
-    await until(() => traffic.writes > 200, 'traffic');
-    const ran = await trib(reshard(source.id, target.id, 300, 'auto'));
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    await expectUndisturbed(traffic);
-    const after = withoutTraffic(await copiesOn(await mastersNow(), databases));
-    expect(compareCopies(before, after, 5000)).toEqual([]);
-    await flush();
-  }, 60_000);
+  it(
+    'Slots move with MIGRATE if several databases have keys, since Valkey would lose writes',
+    needs('time'),
+    async () => {
+      const [source, target] = [await ownerOf(10_000), await ownerOf(16_383)];
+      await flush();
+      for (const database of databases)
+        await loadAllTypesIntoCluster(source.port, 200, Date.now() + 3_600_000, seed + database, database);
+      const refused = await trib(reshard(source.id, target.id, 300));
+      expect([refused.code, refused.stdout]).toEqual([5, expect.stringContaining('keys in databases 1, 3')]);
+      const before = withoutTraffic(await copiesOn(await mastersNow(), databases));
+      const traffic = startTraffic(source.port);
+      await until(() => traffic.writes > 200, 'traffic');
+      const ran = await trib(reshard(source.id, target.id, 300, 'auto'));
+      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      await expectUndisturbed(traffic);
+      const after = withoutTraffic(await copiesOn(await mastersNow(), databases));
+      expect(compareCopies(before, after, 5000)).toEqual([]);
+      await flush();
+    },
+  );
 
-  it('Slots stay on the source after Ctrl-C, and trib resume moves them', async () => {
+  it('Slots stay on the source after Ctrl-C, and trib resume moves them', needs('time'), async () => {
     const [source, target] = [await ownerOf(6000), await ownerOf(16_383)];
     await hold(source.port, true);
     const ended = await signalled(reshard(source.id, target.id, 100), 'SIGINT', isHeld);
@@ -172,42 +182,47 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const resumed = await trib(['resume', live.addresses[0] ?? '', '--yes']);
     expect([resumed.code, resumed.stderr]).toEqual([0, '']);
     expect((await ownerOf(slot)).port).toBe(target.port);
-  }, 60_000);
+  });
 
-  it('Slots continue to move after kill -9 of trib, and trib resume waits for them', async () => {
-    const [source, target] = [await ownerOf(6500), await ownerOf(16_383)];
-    const address = live.addresses[0] ?? '';
-    const migrations = async (): Promise<number> => {
-      const connection = await RawConnection.open(source.port);
-      const list = (await connection.call('CLUSTER', 'GETSLOTMIGRATIONS')) as unknown[];
-      connection.close();
-      return list.length;
-    };
-    const before = await migrations();
-    await hold(source.port, true);
-    await signalled(reshard(source.id, target.id, 100), 'SIGKILL', isHeld);
-    for (const command of ['check', 'nodes', 'slots']) {
-      const { stdout } = await trib([command, address]);
-      expect(stdout).toMatch(
-        /Slots \d+-\d+ \(100\) are migrating from .* to .*: waiting-to-pause, \d+ of \d+ keys/,
-      );
-      const { migrations: shown } = JSON.parse((await trib([command, address, '--json'])).stdout);
-      expect(shown).toMatchObject([
-        { slotCount: 100, from: source.id, to: target.id, state: 'waiting-to-pause' },
-      ]);
-    }
-    // SIGCONT itself changes nothing; the migration is released when trib waits for it.
-    const resumed = await signalled(['resume', address, '--yes', '--events'], 'SIGCONT', async (stdout) => {
-      if (isHeld(stdout)) await hold(source.port, false);
-      return isHeld(stdout);
-    });
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-    expect(resumed.stdout.match(/"type":"slot-moved"/g)).toHaveLength(100);
-    expect(await migrations()).toBe(before + 1);
-  }, 60_000);
+  it(
+    'Slots continue to move after kill -9 of trib, and trib resume waits for them',
+    needs('time'),
+    async () => {
+      const [source, target] = [await ownerOf(6500), await ownerOf(16_383)];
+      const address = live.addresses[0] ?? '';
+      const migrations = async (): Promise<number> => {
+        const connection = await RawConnection.open(source.port);
+        const list = (await connection.call('CLUSTER', 'GETSLOTMIGRATIONS')) as unknown[];
+        connection.close();
+        return list.length;
+      };
+      const before = await migrations();
+      await hold(source.port, true);
+      await signalled(reshard(source.id, target.id, 100), 'SIGKILL', isHeld);
+      for (const command of ['check', 'nodes', 'slots']) {
+        const { stdout } = await trib([command, address]);
+        expect(stdout).toMatch(
+          /Slots \d+-\d+ \(100\) are migrating from .* to .*: waiting-to-pause, \d+ of \d+ keys/,
+        );
+        const { migrations: shown } = JSON.parse((await trib([command, address, '--json'])).stdout);
+        expect(shown).toMatchObject([
+          { slotCount: 100, from: source.id, to: target.id, state: 'waiting-to-pause' },
+        ]);
+      }
+      // SIGCONT itself changes nothing; the migration is released when trib waits for it.
+      const resumed = await signalled(['resume', address, '--yes', '--events'], 'SIGCONT', async (stdout) => {
+        if (isHeld(stdout)) await hold(source.port, false);
+        return isHeld(stdout);
+      });
+      expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+      expect(resumed.stdout.match(/"type":"slot-moved"/g)).toHaveLength(100);
+      expect(await migrations()).toBe(before + 1);
+    },
+  );
 
   it.each(['source', 'target'] as const)(
     'Slots continue to move when the %s fails over',
+    needs('time'),
     async (end) => {
       const ends = { source: await ownerOf(7500), target: await ownerOf(16_383) };
       const lines = parseNodes(await call(ends.source.port, 'CLUSTER', 'NODES'));
@@ -239,6 +254,5 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
       await expectUndisturbed(traffic);
       expect(compareCopies(before, await plainCopies(await mastersNow()))).toEqual([]);
     },
-    60_000,
   );
 });

@@ -174,7 +174,7 @@ describeOnRedis7('trib del-node', (redis7) => {
 
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
-  it('trib del-node drains and removes a master', async () => {
+  it('trib del-node drains and removes a master', needs('time'), async () => {
     live = await startCluster(4, { engine });
     const [, seed = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_121, Date.now());
