@@ -12,9 +12,10 @@ import { type ScriptedServer, scriptedServer } from '../helpers/scripted-server.
 vi.mock('node:dns/promises', () => ({ lookup: async () => ({ address: '::1', family: 6 }) }));
 
 const servers: ScriptedServer[] = [];
-const pool = new ClientPool(defaultClientOptions, systemClock);
+let pool = new ClientPool(defaultClientOptions, systemClock);
 afterEach(async () => {
   pool.close();
+  pool = new ClientPool(defaultClientOptions, systemClock);
   for (const server of servers.splice(0)) await server.stop();
 });
 

@@ -13,9 +13,10 @@ const [sourceId, targetId, replicaId] = ['a', 'b', 'c'].map((letter) => letter.r
   string,
 ];
 const servers: ScriptedServer[] = [];
-const pool = new ClientPool(defaultClientOptions, systemClock);
+let pool = new ClientPool(defaultClientOptions, systemClock);
 afterEach(async () => {
   pool.close();
+  pool = new ClientPool(defaultClientOptions, systemClock);
   for (const server of servers.splice(0)) await server.stop();
 });
 

@@ -15,12 +15,23 @@ export function preflightNotes({ results, memory }: Preflight, isDry: boolean): 
       .sort()
       .map((text) => note(text)),
     ...(isDry && passed.length > 0 ? [note(`Preflight checks passed: ${passed.join(', ')}.`)] : []),
-    ...results
-      .filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')
-      .map(({ outcome, message, remedy = '' }) =>
-        note(`${message} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning'),
-      ),
+    ...objectionNotes(results.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')),
   ];
+}
+
+/** A missing permission makes the same facts unknown on every node. */
+const maxUnknownOfRule = 4;
+
+function objectionNotes(results: Preflight['results']): Note[] {
+  return results.flatMap((result) => {
+    const { rule, outcome, message, remedy = '' } = result;
+    const alike = results.filter((other) => other.rule === rule && other.outcome === 'unknown');
+    const beyond = alike.indexOf(result) - maxUnknownOfRule;
+    if (beyond < 0) return [note(`${message} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning')];
+    return beyond > 0
+      ? []
+      : [note(`--json lists ${alike.length - maxUnknownOfRule} more such facts.`, 'warning')];
+  });
 }
 
 function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): string {

@@ -7,7 +7,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isUnrestricted, parseUsers } from '../../cluster/acl-users.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { isAccessDenied, isUnknownCommand } from '../../protocol/text/server-replies.ts';
+import { isAccessDenied } from '../../protocol/text/server-replies.ts';
 import type { Denial } from './facts.ts';
 
 const replyTimeoutMs = 2000;
@@ -97,5 +97,5 @@ function reasonIn(reply: Reply | undefined): Reason {
   const { message } = reply;
   if (isAccessDenied(message)) return /permissions to access/.test(message) ? 'key' : 'command';
   // Redis 6 reports invalid arguments as an unknown subcommand, and only whole commands can be renamed.
-  return isUnknownCommand(message) && !/subcommand/i.test(message) ? 'disabled' : undefined;
+  return /unknown command .*with args/.test(message) ? 'disabled' : undefined;
 }

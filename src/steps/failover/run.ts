@@ -15,6 +15,7 @@ import type { NodeRef } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   handsOverOnlyWrites,
+  isLoading,
   isMasterAlready,
   isMasterAway,
   versionFrom,
@@ -135,7 +136,15 @@ const busLinkPauseMs = 100;
 async function sendFailover({ address }: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
-  const send = async (): Promise<Reply> => (await pool.at(address).pipeline([command]))[0] ?? null;
+  // A new replica may have begun to load the data of its master since it was last asked.
+  const send = async (): Promise<Reply> => {
+    for (const startMs = clock.monotonicMs(); ; await delay(clock, busLinkPauseMs)) {
+      const [reply = null] = await pool.at(address).pipeline([command]);
+      const isOver =
+        clock.monotonicMs() - startMs > context.joinTimeoutMs || context.signal?.aborted === true;
+      if (isOver || !(reply instanceof ReplyError && isLoading(reply.message))) return reply;
+    }
+  };
   let reply = await send();
   const startMs = clock.monotonicMs();
   while (reply instanceof ReplyError && isMasterAway(reply.message)) {

@@ -284,7 +284,7 @@ describe('MasterLink', () => {
     ],
     ['$11\r\nREDIS0010\xfa\x01', `${BROKEN}: the RDB ended early, after 11 bytes`],
     ['$0\r\n', `${BROKEN}: the RDB ended early, after 0 bytes`],
-    ['$12\r\nREDIS9999xxx', `${BROKEN}: RDB version 9999 is not supported, only 1 to 12 and 80 are`],
+    ['$12\r\nREDIS9999xxx', `${BROKEN}: RDB version 9999 is not supported, only 1 to 14 and 80 are`],
     ['$13\r\nREDIS0010\x63\x01k\xff', `${BROKEN}: the RDB is malformed at byte 9: unknown type or opcode 99`],
   ])('fails on an invalid transfer: %#', (bytes, reason) => {
     for (const chunkBytes of [1, 1000]) {
