@@ -13,12 +13,16 @@ import { type Remedy, seedsOf } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
 import {
   type ClusterNode,
+  distinctViews,
+  hasAddress,
+  lineIn,
   nameOfId,
   nameOfNode,
   namesOf,
   nodeById,
   replicasOf,
   type Topology,
+  viewsOf,
 } from './topology.ts';
 
 export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
@@ -49,9 +53,16 @@ function needsOperator(topology: Topology, recovery: Recovery): boolean {
   );
 }
 
-function fixLine(topology: Topology, { outages }: Recovery): string {
+/** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */
+function fixLine(topology: Topology, { outages, hasForgotten }: Recovery): string {
+  const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
+  const forgotten = hasForgotten
+    ? topology.nodes.filter(
+        (node) => keysOf(node) > 0 && views.some((view) => lineIn(view, node.id) === undefined),
+      )
+    : [];
   const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
-  return `trib fix ${seedsOf(topology)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
+  return `trib fix ${seedsOf(topology, forgotten)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
 }
 
 /** Advises `trib fix` if it would run. */
@@ -126,6 +137,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       return promotionRemedies(topology, recovery, decision.master, decision.heir);
     case 'adopt':
       return [
+        ...busRemedies(topology, master, decision.heir),
         fixRemedy(
           topology,
           recovery,
@@ -156,6 +168,17 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       ];
     }
   }
+}
+
+/** Peers that reach the bus port of the new node drop the address of the old ID. */
+function busRemedies(topology: Topology, master: ClusterNode | undefined, heir: ClusterNode): Remedy[] {
+  if (master === undefined || stateOf(topology, master) !== 'replaced' || !hasAddress(master)) return [];
+  return [
+    {
+      action: 'connect',
+      text: `Make sure that the other nodes reach the bus port ${heir.busPort} of ${nameOfNode(heir)}`,
+    },
+  ];
 }
 
 function takeover(topology: Topology, replica: ClusterNode, text: string): Remedy {
@@ -323,8 +346,8 @@ function chainFindings(topology: Topology, recovery: Recovery): Finding[] {
   return recovery.rehomings.map(({ replica, master }) => {
     const { masterId = '' } = replica;
     const followed =
-      nodeById(topology, masterId) === undefined
-        ? 'an unknown node'
+      nodeById(topology, masterId)?.role !== 'replica'
+        ? 'a node that no longer exists'
         : `${nameOfId(topology, masterId)}, which is a replica itself`;
     const text = `Make it a replica of ${nameOfNode(master)}`;
     const lost = keysLostByRehoming(topology, recovery, replica);

@@ -22,7 +22,15 @@ import { isAlone, isGone, isUp, stateOf } from './node-state.ts';
 import { homeFor } from './replica-homes.ts';
 import { hasLostAddresses } from './separation.ts';
 import { findSides, type Sides } from './sides.ts';
-import { type ClusterNode, countSlots, nodeById, slotHolders, type Topology } from './topology.ts';
+import {
+  type ClusterNode,
+  countSlots,
+  lineIn,
+  nodeById,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
 
 export type Decision =
   /** A replica replaces its master. */
@@ -46,7 +54,7 @@ export interface Outage {
   readonly decision: Decision;
 }
 
-/** A replica that follows a replica or an unknown node, and the master that it is to follow. */
+/** A replica that follows a replica, an old ID or an unknown node, and the master that it is to follow. */
 export interface Rehoming {
   readonly replica: ClusterNode;
   readonly master: ClusterNode;
@@ -55,6 +63,8 @@ export interface Rehoming {
 export interface Recovery extends Sides {
   readonly outages: readonly Outage[];
   readonly rehomings: readonly Rehoming[];
+  /** Old IDs for which some node still lists slots that another master serves. */
+  readonly ghosts: readonly ClusterNode[];
   /** Why nodes have to meet again. */
   readonly reconnect: 'new-addresses' | 'forgotten' | undefined;
   /** True if the network separates nodes, which no command repairs. */
@@ -65,10 +75,12 @@ export function planRecovery(topology: Topology): Recovery {
   const sides = findSides(topology);
   const hasMoved = hasLostAddresses(topology);
   const outages = [...unservedShards(topology), ...emptiedShards(topology)];
+  const ghosts = ghostsIn(topology, outages);
   return {
     ...sides,
+    ghosts,
     outages,
-    rehomings: rehomingsIn(topology, outages),
+    rehomings: [...rehomingsIn(topology, outages), ...rehomingsFromGone(topology, outages)],
     reconnect: hasMoved ? 'new-addresses' : sides.hasForgotten ? 'forgotten' : undefined,
     isPartitioned: !hasMoved && isCutByNetwork(sides),
   };
@@ -113,8 +125,13 @@ function unservedShards(topology: Topology): Outage[] {
     if (slots.size === 0) return [];
     taken.addAll(slots);
     const replicas = topology.nodes.filter((node) => node !== master && rootOf(topology, node) === master);
+    // An adoption that was interrupted leaves a master without slots.
+    const mayBeHidden =
+      absent.length === 1 &&
+      stateOf(topology, master) === 'replaced' &&
+      replicas.every((node) => keysOf(node) === 0);
     const copies = rankCopies([
-      ...unplaced.filter((node) => holdsMostly(node, slots)),
+      ...unplaced.filter((node) => holdsMostly(node, slots) || (mayBeHidden && hidesKeys(node))),
       ...replicas.filter((node) => isUp(node) && !hasForeignData(topology, node)),
     ]);
     return [{ slots, master, copies, decision: decide(topology, master, replicas, copies) }];
@@ -123,7 +140,18 @@ function unservedShards(topology: Topology): Outage[] {
     Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !taken.has(slot)),
   );
   const holdersOfUnassigned = unplaced.filter((node) => holdsMostly(node, unassigned));
+  const hidden = rankCopies(unplaced.filter((node) => node.role === 'replica' && hidesKeys(node)));
+  if (hidden[0] !== undefined && holdersOfUnassigned.length === 0 && unassigned.size > 0)
+    return [
+      ...outages.reverse(),
+      { slots: unassigned, master: undefined, copies: hidden, decision: { action: 'save', node: hidden[0] } },
+    ];
   return [...outages.reverse(), ...unassignedShards(topology, unassigned, holdersOfUnassigned)];
+}
+
+/** Since 8.4, Redis counts only the keys of slots that a node or its master owns or imports. */
+function hidesKeys({ view }: ClusterNode): boolean {
+  return view?.keysBySlot?.size === 0;
 }
 
 /** A few keys may be those of a half-moved slot, or of an unrelated data set. */
@@ -247,5 +275,42 @@ function rehomingsIn(topology: Topology, outages: readonly Outage[]): Rehoming[]
     const master =
       rootOf(topology, replica) ?? homeFor(topology, { host: replica.address.host, except: new Set() });
     return master !== undefined && isUp(master) ? [{ replica, master }] : [];
+  });
+}
+
+/**
+ * A node that finds a new ID at the address of an old one may record the new epoch for the old ID. No claim of the new ID
+ * wins there until the old one is forgotten. Source: Redis 7.0 cluster.c getNodeFromLinkAndMsg.
+ */
+function ghostsIn(topology: Topology, outages: readonly Outage[]): ClusterNode[] {
+  return topology.nodes.filter(
+    (node) =>
+      isSuperseded(topology, outages, node) &&
+      viewsOf(topology).some((view) => (lineIn(view, node.id)?.slots.length ?? 0) > 0),
+  );
+}
+
+function isSuperseded(topology: Topology, outages: readonly Outage[], node: ClusterNode): boolean {
+  return (
+    node.role === 'master' &&
+    stateOf(topology, node) === 'replaced' &&
+    !outages.some(({ master }) => master === node)
+  );
+}
+
+/** A replica cannot forget its own master. */
+function rehomingsFromGone(topology: Topology, outages: readonly Outage[]): Rehoming[] {
+  return topology.nodes.flatMap((replica): Rehoming[] => {
+    const followed = nodeById(topology, replica.masterId ?? '');
+    if (!isUp(replica) || followed === undefined || !isSuperseded(topology, outages, followed)) return [];
+    if (outages.some(({ copies }) => copies.includes(replica))) return [];
+    const slots = slotsFollowedBy(replica);
+    const master =
+      slotHolders(topology).find(
+        (node) =>
+          isUp(node) &&
+          (lagBehind(node, replica) !== undefined || node.slots.some(({ first }) => slots.has(first))),
+      ) ?? homeFor(topology, { host: replica.address.host, except: new Set() });
+    return master === undefined ? [] : [{ replica, master }];
   });
 }

@@ -31,8 +31,10 @@ export function describeRemedies(remedies: readonly Remedy[]): string {
 }
 
 /** The addresses with which another command finds the same nodes, as one argument. */
-export function seedsOf({ seed, listed = [] }: Topology): string {
-  return [seed, ...listed].map(formatAddress).join(',');
+export function seedsOf({ seed, listed = [] }: Topology, further: readonly ClusterNode[] = []): string {
+  return [...new Set([seed, ...listed, ...further.map(({ address }) => address)].map(formatAddress))].join(
+    ',',
+  );
 }
 
 /** Names a node on a command line. */

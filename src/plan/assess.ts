@@ -78,7 +78,7 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
     }),
   );
   return steps.flatMap((step) => {
-    const node = step.kind === 'forget' ? nodeById(topology, step.id) : undefined;
+    const node = step.kind === 'forget' && step.superseded !== true ? nodeById(topology, step.id) : undefined;
     if (node?.role !== 'master' || node.slotCount === 0 || givers.has(node.id)) return [];
     return [
       `${nameOfNode(node)} has ${node.slotCount} slots now; to move them to other masters first, use trib del-node --drain.`,

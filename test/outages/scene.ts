@@ -37,9 +37,11 @@ export class Scene {
   /** `program`: a real server; undefined for bundled nodes. */
   static async start(random: Random, program: string | undefined): Promise<Scene> {
     const replicas = [0, 1, 1, 1, 2][random.below(5)] ?? 1;
+    // Newer versions ban a forgotten node everywhere for 60 s, which is costly to simulate.
+    const version = random.below(5) > 0 && ({ version: 'redis-7.0' } as const);
     const cluster = await startCluster(
       program === undefined
-        ? { replicas, clock: 'manual' }
+        ? { replicas, clock: 'manual', ...version }
         : { replicas, engine: program, config: serverConfig },
     );
     return new Scene(cluster, random, program === undefined);

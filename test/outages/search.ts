@@ -89,7 +89,9 @@ class Operator {
       await this.#follow(
         warnings.flatMap(({ remedies = [] }) => remedies.filter(({ action }) => action === 'save')),
       );
-      if (problems.length === 0) return rounds;
+      // If only empty nodes are left, trib asks for a new cluster.
+      if (problems.length === 0 || findings.some(({ kind }) => kind === 'not-in-cluster')) return rounds;
+      if (this.#violations.some((violation) => violation.startsWith('advised again'))) return rounds;
       if (ownRounds === maxOwnRounds || rounds === maxRounds) {
         this.#violations.push(`not healthy after ${rounds} rounds`);
         return rounds;

@@ -7,7 +7,7 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { refTo, type Step } from '../../plan/plan.ts';
+import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
@@ -54,7 +54,10 @@ function successorIn({ decision, copies }: Outage): ClusterNode | undefined {
 }
 
 /** Empty if only slots are left to repair. */
-export function recoverySteps(topology: Topology, { outages, rehomings, reconnect }: Recovery): Step[] {
+export function recoverySteps(
+  topology: Topology,
+  { outages, ghosts, rehomings, reconnect }: Recovery,
+): Step[] {
   const nodes = topology.nodes.filter(isUp).map(refTo);
   const [promotions, adoptions, notices, removals]: [Step[], Step[], Step[], Step[]] = [[], [], [], []];
   for (const outage of outages) {
@@ -71,12 +74,7 @@ export function recoverySteps(topology: Topology, { outages, rehomings, reconnec
     }
     adoptions.push({ kind: 'adopt', node, slots, members });
     if (master !== undefined && stateOf(topology, master) === 'replaced')
-      removals.push({
-        kind: 'forget',
-        id: master.id,
-        name: `the old node ID ${master.id.slice(0, 8)}`,
-        nodes: [node, ...members],
-      });
+      removals.push(forgetting(master, [node, ...members]));
   }
   const meeting: Step = { kind: 'reconnect', nodes, ...(reconnect === 'forgotten' && { forgotten: true }) };
   return [
@@ -94,5 +92,10 @@ export function recoverySteps(topology: Topology, { outages, rehomings, reconnec
       }),
     ),
     ...removals,
+    ...ghosts.map((ghost) => forgetting(ghost, nodes)),
   ];
+}
+
+function forgetting({ id }: ClusterNode, nodes: readonly NodeRef[]): Step {
+  return { kind: 'forget', id, name: `the old node ID ${id.slice(0, 8)}`, nodes, superseded: true };
 }

@@ -1,6 +1,8 @@
 /** Waits until a cluster has absorbed new masters and links, so that the next round of a repair sees lasting problems only. */
+
 import { isPropagating } from '../../cluster/disagreement.ts';
 import { isUp } from '../../cluster/node-state.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -28,7 +30,9 @@ export async function untilRecovered(look: () => Promise<Topology>, context: Ste
 
 function whyNotYet(topology: Topology): string | undefined {
   const nodes = topology.nodes.filter(isUp);
-  // The next round repairs these slots; until then nodes may refuse clients.
+  const { outages, ghosts, reconnect } = planRecovery(topology);
+  // The next round repairs these; until then nodes may refuse clients.
+  if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
   if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
   if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
   if (slotsInDoubt(topology).size > 0) return undefined;

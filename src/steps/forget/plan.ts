@@ -10,6 +10,8 @@ export interface Forget {
   readonly name: string;
   /** The remaining nodes. */
   readonly nodes: readonly NodeRef[];
+  /** True if another master serves the slots that some nodes may still list for it. */
+  readonly superseded?: boolean;
 }
 
 export const forgetKind: StepKind<Forget> = {
@@ -28,5 +30,6 @@ export const forgetKind: StepKind<Forget> = {
     id: fields.text('id'),
     name: fields.text('name'),
     nodes: fields.nodes('nodes'),
+    ...(fields.flag('superseded') && { superseded: true }),
   }),
 };

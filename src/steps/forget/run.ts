@@ -112,7 +112,8 @@ async function pendingHandshake(
 }
 
 /** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */
-function outdatedNodeIn({ id }: Forget, knowing: readonly Answer[]): string | undefined {
+function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]): string | undefined {
+  if (superseded === true) return undefined;
   const outdated = knowing.find(({ lines }) =>
     lines?.some((line) => line.id === id && line.slots.length > 0),
   );
