@@ -16,12 +16,13 @@ export function countServedSlots(topology: Topology): number {
 }
 
 /** Undefined if every slot is served, or there is no cluster yet. */
-export function describeImpact(topology: Topology): string | undefined {
+export function describeImpact(
+  topology: Topology,
+  findings: readonly { readonly kind: string }[],
+): string | undefined {
   const { nodes } = topology;
-  if (
-    nodes.every((node) => isUp(node) && node.view?.state === 'ok') &&
-    nodes.reduce((sum, { slotCount }) => sum + slotCount, 0) >= SLOT_COUNT
-  )
+  // A slot that moves during a survey seems unassigned; a check drops that finding.
+  if (!findings.some(({ kind }) => ['uncovered-slots', 'not-serving', 'master-unavailable'].includes(kind)))
     return undefined;
   if (nodes.every((node) => isAlone(node) && node.slotCount === 0)) return undefined;
   const up = nodes.filter(isUp);

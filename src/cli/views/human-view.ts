@@ -130,7 +130,7 @@ export class HumanView implements View {
     // `trib up` prints its own summary.
     if (this.#operation === 'up') return;
     if (this.#operation === 'check') {
-      const impact = describeImpact(topology);
+      const impact = describeImpact(topology, findings);
       this.#print(
         ...(impact === undefined ? [] : [paint('red', impact)]),
         ...clusterInfoLines(topology, paint),

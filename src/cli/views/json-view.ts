@@ -30,7 +30,7 @@ export class JsonView implements View {
         Object.assign(this.#document, clusterData(event.topology));
         break;
       case 'checked':
-        this.#document['impact'] = describeImpact(event.topology);
+        this.#document['impact'] = describeImpact(event.topology, event.findings);
         Object.assign(this.#document, clusterData(event.topology));
         this.#document['findings'] = event.findings;
         break;

@@ -152,7 +152,7 @@ export function problemLines(
       index === 0 ? label : padEnd('', labelWidth),
       line,
     ]);
-  const impact = group === undefined ? describeImpact(topology) : undefined;
+  const impact = group === undefined ? describeImpact(topology, findings) : undefined;
   return [
     title('problems'),
     ...(impact === undefined ? [] : entry(['red', padEnd('clients', labelWidth)], impact)),

@@ -12,7 +12,7 @@ export function checkLines(look: Look, session: Session): string[] {
   const { topology, findings } = look;
   const problems = problemsOf(look);
   const isAlone = findings.some(({ kind }) => kind === 'not-in-cluster');
-  const impact = problems.length === 0 ? undefined : describeImpact(topology);
+  const impact = describeImpact(topology, findings);
   return [
     ...(impact === undefined ? [] : [session.paint('bold', impact), '']),
     ...(problems.length === 0 ? [] : [...spaced(problems, session), '']),
