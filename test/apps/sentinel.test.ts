@@ -52,7 +52,15 @@ describe('a failover by Sentinels', needs('time'), () => {
   async function failOver(): Promise<number> {
     await group.ready();
     await group.master.kill();
-    await group.ready();
+    // After a split vote, the next election can come later than `ready` waits.
+    await until(
+      () =>
+        group.ready().then(
+          () => true,
+          () => false,
+        ),
+      'a new master',
+    );
     return group.master.port;
   }
 

@@ -241,7 +241,7 @@ describeOnRedis7('trib reshard', (redis7) => {
     },
   );
 
-  it('trib resume finishes the plan after kill -9', async () => {
+  it('trib resume finishes the plan after kill -9', needs('time'), async () => {
     const before = await countsOf();
     const words = [
       'reshard',

@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { needs } from '../helpers/engines.ts';
 import { type Farm, startFarm } from '../helpers/farm.ts';
 import { trib } from '../helpers/run.ts';
 
-describe('a cluster of 1000 nodes', () => {
+describe('a cluster of 1000 nodes', needs('time'), () => {
   let farm: Farm;
   let seed: string;
   beforeAll(async () => {

@@ -2,9 +2,10 @@
  * Repairs every state that three masters can put a slot into, with keys on every combination of nodes, on each
  * server. By default this tests a sample; `npm run test:states` tests all, with TRIB_STATES_ENGINE on one server.
  */
+
 import { expect, it } from 'vitest';
 import { allStates, BrokenCluster, type BrokenState, isConflict } from '../helpers/broken-states.ts';
-import { allEngines, describeOn, type TestEngine } from '../helpers/engines.ts';
+import { allEngines, describeOn, needs, type TestEngine } from '../helpers/engines.ts';
 import { faultsOf, type Repaired, repairWithTrib, type Tally, tableOf, tallyOf } from '../helpers/repairs.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
@@ -43,6 +44,7 @@ describeOn(allEngines, (engine) => {
 
   it.each(batches(engine).map((states, index) => ({ index, states, size: states.size })))(
     'trib fix repairs broken slots on three masters without losing a key or overwriting a value, batch $index: $size states',
+    { ...needs('time'), timeout: all ? 600_000 : 60_000 },
     async ({ states }) => {
       const cluster = await BrokenCluster.start(engine);
       try {
@@ -60,7 +62,6 @@ describeOn(allEngines, (engine) => {
       }
       if (all) console.log(tableOf(sums(rows)));
     },
-    all ? 600_000 : 60_000,
   );
 });
 

@@ -5,6 +5,7 @@ import { planReshard, type ReshardRequest } from '../../src/operations/reshard/p
 import { defaultMoveOptions, describeStep } from '../../src/plan/plan.ts';
 import { countMovedSlots } from '../../src/plan/slots-of-plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
+import { needs } from '../helpers/engines.ts';
 import {
   clusterOf,
   idOf,
@@ -96,7 +97,7 @@ describe('planReshard', () => {
     expect(steps(topology, request(1, 10)).at(-1)).toBe('wait until all 5 nodes agree about slots');
   });
 
-  it('moves only slots of the sources, each once, and never more than requested', () => {
+  it('moves only slots of the sources, each once, and never more than requested', needs('time'), () => {
     const cluster = fc
       .array(fc.integer({ min: 0, max: 16383 }), { minLength: 2, maxLength: 9 })
       .map((cuts) => [...new Set([0, ...cuts])].sort((a, b) => a - b))

@@ -4,6 +4,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
+import { needs } from '../helpers/engines.ts';
 
 /** On a busy machine, Sentinels that were late distrust their clock for 30 seconds (TILT). */
 const patienceMs = 60_000;
@@ -30,19 +31,23 @@ async function start(options?: SentinelOptions): Promise<{ group: SentinelGroup;
 }
 
 describe('startSentinel', () => {
-  it('a replica takes over from a killed master, which then returns as a replica', async () => {
-    const { group, redis } = await start({ replicas: 2, config: { requirepass: 'secret' } });
-    const first = group.master;
-    await redis.set('a', 1);
-    await group.ready();
-    await first.kill();
-    expect(await redis.get('a')).toBe('1');
-    await group.ready();
-    expect(group.events).toContainEqual({ type: 'promoted', node: group.master });
-    expect([group.master !== first, group.replicas.length]).toEqual([true, 1]);
-    await group.heal();
-    expect([first.role, group.replicas.length]).toEqual(['replica', 2]);
-  });
+  it(
+    'a replica takes over from a killed master, which then returns as a replica',
+    needs('time'),
+    async () => {
+      const { group, redis } = await start({ replicas: 2, config: { requirepass: 'secret' } });
+      const first = group.master;
+      await redis.set('a', 1);
+      await group.ready();
+      await first.kill();
+      expect(await redis.get('a')).toBe('1');
+      await group.ready();
+      expect(group.events).toContainEqual({ type: 'promoted', node: group.master });
+      expect([group.master !== first, group.replicas.length]).toEqual([true, 1]);
+      await group.heal();
+      expect([first.role, group.replicas.length]).toEqual(['replica', 2]);
+    },
+  );
 
   it('the Sentinels promote a replica on request', async () => {
     const { group, redis } = await start();
@@ -53,18 +58,22 @@ describe('startSentinel', () => {
     expect([group.master, await redis.get('a')]).toEqual([replica, '1']);
   });
 
-  it('a master that is cut off loses its role, and follows the new one afterwards', async () => {
-    const { group } = await start({ replicas: 1 });
-    const first = group.master;
-    group.partition(first);
-    await expect.poll(() => group.replicas, { timeout: patienceMs }).toEqual([]);
-    await first.call('SET', 'lost', 'x');
-    await group.heal();
-    expect([group.master !== first, first.role]).toEqual([true, 'replica']);
-    expect(await group.master.call('EXISTS', 'lost')).toBe(0);
-  });
+  it(
+    'a master that is cut off loses its role, and follows the new one afterwards',
+    needs('time'),
+    async () => {
+      const { group } = await start({ replicas: 1 });
+      const first = group.master;
+      group.partition(first);
+      await expect.poll(() => group.replicas, { timeout: patienceMs }).toEqual([]);
+      await first.call('SET', 'lost', 'x');
+      await group.heal();
+      expect([group.master !== first, first.role]).toEqual([true, 'replica']);
+      expect(await group.master.call('EXISTS', 'lost')).toBe(0);
+    },
+  );
 
-  it('a minority of the Sentinels cannot promote a replica', async () => {
+  it('a minority of the Sentinels cannot promote a replica', needs('time'), async () => {
     const { group } = await start();
     const [one, two, last] = group.sentinels;
     await one?.kill();

@@ -7,6 +7,7 @@ import { AofFolder } from '../../../../src/node/persistence/aof/folder.ts';
 import { liveFiles, withNewBase } from '../../../../src/node/persistence/aof/manifest.ts';
 import { AofWriter } from '../../../../src/node/persistence/aof/writer.ts';
 import { RequestParser } from '../../../../src/protocol/resp/request-parser.ts';
+import { needs } from '../../../helpers/engines.ts';
 import { ModelDisk, type ModelDiskOptions } from '../../../helpers/model-disk.ts';
 
 /**
@@ -139,7 +140,7 @@ function tell(seed: number, policy: Policy, options: ModelDiskOptions = {}) {
 
 const seeds = [1, 2, 3];
 
-describe('an append only file after a crash at any step', () => {
+describe('an append only file after a crash at any step', needs('time'), () => {
   it.each(
     seeds.flatMap((seed) => (['always', 'everysec'] as const).map((policy) => [seed, policy] as const)),
   )('keeps all acknowledged writes if the process dies: seed %i, appendfsync %s', async (seed, policy) => {
