@@ -6,6 +6,7 @@ export const src = resolve(import.meta.dirname, '../../src');
 /** The first match counts. */
 const layersByName: readonly (readonly [RegExp, string])[] = [
   [/^steps\/(?:[^/]+|[^/]+\/plan[^/]*)$/, 'plan'],
+  [/^library\.ts$/, 'index.ts'],
   [/^(?:steps|engine)\//, 'execute'],
   [/^operations\/(?:index|[^/]+\/command)\.ts$/, 'commands'],
   [/^operations\/[^/]+\/plan[^/]*$/, 'plan'],

@@ -1,0 +1,70 @@
+/** Lets callers of the library write seeds as on the command line. */
+
+import { tlsSettings } from './client/tls.ts';
+import type { TribEvent } from './execute/events.ts';
+import type { SeededOptions } from './execute/options.ts';
+import { addNode as runAddNode } from './operations/add-node/run.ts';
+import { backup as runBackup } from './operations/backup/run.ts';
+import { call as runCall } from './operations/call/run.ts';
+import { check as runCheck, look as runLook } from './operations/check/run.ts';
+import { delNode as runDelNode } from './operations/del-node/run.ts';
+import { drain as runDrain } from './operations/drain/run.ts';
+import { failover as runFailover } from './operations/failover/run.ts';
+import { fix as runFix } from './operations/fix/run.ts';
+import { importKeys as runImportKeys } from './operations/import/run.ts';
+import { rebalance as runRebalance } from './operations/rebalance/run.ts';
+import { replaceNode as runReplaceNode } from './operations/replace-node/run.ts';
+import { reshard as runReshard } from './operations/reshard/run.ts';
+import { restore as runRestore } from './operations/restore/run.ts';
+import { setTimeoutOfNodes as runSetTimeoutOfNodes } from './operations/set-timeout/run.ts';
+import { wait as runWait } from './operations/wait/run.ts';
+import { type Address, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
+
+type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
+
+/** The options take precedence over the password and scheme of a URL. */
+function withSeeds<Options extends SeededOptions>(
+  operation: Operation<Options>,
+): Operation<Omit<Options, 'seeds'> & { readonly seeds: string | readonly (Address | string)[] }> {
+  return async function* (options) {
+    const given = [options.seeds]
+      .flat()
+      .flatMap((seed): (Address & Partial<Endpoint>)[] =>
+        typeof seed === 'string' ? parseEndpoints([seed]) : [{ host: seed.host, port: seed.port }],
+      );
+    const parsed: SeededOptions = {
+      seeds: given.map(({ host, port }) => ({ host, port })),
+      credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
+      tls:
+        options.tls ??
+        (given.some((seed) => seed.tls)
+          ? tlsSettings({
+              authorities: [],
+              identity: undefined,
+              serverName: undefined,
+              verify: true,
+              ciphers: undefined,
+              cipherSuites: undefined,
+            })
+          : undefined),
+    };
+    yield* operation({ ...options, ...parsed } as Options);
+  };
+}
+
+export const addNode = withSeeds(runAddNode);
+export const backup = withSeeds(runBackup);
+export const call = withSeeds(runCall);
+export const check = withSeeds(runCheck);
+export const look = withSeeds(runLook);
+export const delNode = withSeeds(runDelNode);
+export const drain = withSeeds(runDrain);
+export const failover = withSeeds(runFailover);
+export const fix = withSeeds(runFix);
+export const importKeys = withSeeds(runImportKeys);
+export const rebalance = withSeeds(runRebalance);
+export const replaceNode = withSeeds(runReplaceNode);
+export const reshard = withSeeds(runReshard);
+export const restore = withSeeds(runRestore);
+export const setTimeoutOfNodes = withSeeds(runSetTimeoutOfNodes);
+export const wait = withSeeds(runWait);

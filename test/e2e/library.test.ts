@@ -1,0 +1,31 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { check, type TribEvent } from '../../src/index.ts';
+import { startCluster } from '../../src/testing/index.ts';
+
+async function eventsOf(options: Parameters<typeof check>[0]): Promise<TribEvent[]> {
+  const events: TribEvent[] = [];
+  for await (const event of check(options)) events.push(event);
+  return events;
+}
+
+it('accepts seeds as objects, strings, lists and URLs', async () => {
+  const cluster = await startCluster({ config: { requirepass: 'secret' } });
+  onTestFinished(() => cluster.stop());
+  const names = cluster.masters.map(({ address }) => address);
+  const credentials = { username: undefined, password: 'secret' };
+  for (const options of [
+    { seeds: cluster.addresses, credentials },
+    { seeds: names, credentials },
+    { seeds: names.join(','), credentials },
+    { seeds: [`redis://:secret@${names[0]}`] },
+    { seeds: [`redis://:wrong@${names[0]}`], credentials },
+  ]) {
+    const events = await eventsOf(options);
+    expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true });
+    expect(JSON.stringify(events)).not.toContain('secret');
+  }
+});
+
+it('refuses a seed that is no address', async () => {
+  await expect(eventsOf({ seeds: ['127.0.0.1:port'] })).rejects.toMatchObject({ code: 'usage' });
+});
