@@ -1,5 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Redis } from 'ioredis';
 import { afterEach, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
@@ -42,6 +43,31 @@ describeOnRedis7('trib create', (redis7) => {
       '',
     ]);
   });
+
+  it('shows in the plan that the replicas get the slots first', async () => {
+    const { addresses } = await alone(6);
+    const { stdout } = await trib(['create', ...addresses, '--replicas', '1', '--dry-run']);
+    const [, holder, master] = /assign slots 0-5460 to (\S+), until (\S+) takes over/.exec(stdout) ?? [];
+    expect(stdout).toContain(`Adding replica ${holder} to ${master}`);
+    expect(stdout).toContain('CLUSTER FAILOVER TAKEOVER');
+  });
+
+  it.each(['cluster|failover', 'client|pause'])(
+    'gives the slots to the masters if %s is denied',
+    async (command) => {
+      const { addresses } = await alone(6, [['cluster-node-timeout', '1000']]);
+      const send = async (address: string, ...words: string[]): Promise<string> => {
+        const redis = new Redis(address);
+        return String(await redis.call(...(words as [string])).finally(() => redis.disconnect()));
+      };
+      for (const address of addresses) await send(address, 'ACL', 'SETUSER', 'default', `-${command}`);
+      const [first = ''] = addresses;
+      const words = ['create', ...addresses, '--replicas', '1'];
+      expect((await trib([...words, '--dry-run'])).stdout).toContain(`assign slots 0-5460 to ${first}\n`);
+      expect(await trib([...words, '--yes'])).toMatchObject({ code: 0, stderr: '' });
+      expect(await send(first, 'SET', 'b', 'in slot 3300')).toBe('OK');
+    },
+  );
 
   it('changes nothing without confirmation or in a dry run', async () => {
     const cluster = await alone(3);

@@ -22,6 +22,7 @@ const argumentCounts: Readonly<Record<string, number>> = {
   'cluster|getslotmigrations': 0,
   'cluster|bumpepoch': 0,
   'config|set': 2,
+  dbsize: 0,
   exec: 0,
 };
 /** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */

@@ -29,7 +29,13 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
     case 'assign-slots':
       return on(nodes, 'cluster|addslots');
     case 'activate-masters':
-      return on(nodes, 'cluster|replicate');
+      return [
+        ...on(nodes, 'cluster|replicate'),
+        ...on(
+          step.masters.map(({ node }) => node),
+          'cluster|failover',
+        ),
+      ];
     case 'set-config-epoch':
       return on(nodes, 'cluster|set-config-epoch');
     case 'meet':

@@ -27,6 +27,8 @@ export interface CreateRequest {
    * Have masters serve clients when the plan ends: at once if they have replicas, otherwise after their node timeout.
    */
   readonly serveAtOnce?: boolean;
+  /** False: assign slots directly to the masters, and wait for them. Default: true. */
+  readonly mayPromote?: boolean;
   /** Allow one or two masters, which cannot elect a successor for a failed master. */
   readonly allowFewMasters?: boolean;
 }
@@ -82,7 +84,8 @@ function planCast(
   refuseMixture(nodes);
   const all = nodes.map(refTo);
   const holders = masters.filter(({ slots }) => slots.length > 0);
-  const activations = request.serveAtOnce === true ? activationsOf(holders, replicas) : [];
+  const activations =
+    request.serveAtOnce === true && request.mayPromote !== false ? activationsOf(holders, replicas) : [];
   const steps: Step[] = [
     ...holders.map(({ node, slots }): Step => {
       const through = activations.find((activation) => activation.node.id === node.id)?.through;

@@ -1,6 +1,7 @@
 /** Creates a cluster from separate nodes. */
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { probeRights } from '../../engine/preflight/probe-rights.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../execute/events.ts';
@@ -11,7 +12,7 @@ import type { CreatePlan } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type CreateRequest, planCreate } from './plan.ts';
 
-export interface CreateOptions extends OperationOptions, Partial<CreateRequest> {
+export interface CreateOptions extends OperationOptions, Partial<Omit<CreateRequest, 'mayPromote'>> {
   /** Masters come first, as far as hosts allow. */
   readonly nodes: readonly Address[];
 }
@@ -28,10 +29,19 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
       replicas: options.replicas ?? 0,
       waitServing: options.waitServing ?? false,
       serveAtOnce: options.serveAtOnce ?? false,
+      mayPromote:
+        options.serveAtOnce === true && (options.replicas ?? 0) > 0 && (await mayPromote(tools, topology)),
       allowFewMasters: options.allowFewMasters ?? false,
     };
     yield* runCreatePlan(planCreate(topology, request, tools.random), topology, tools, options);
   });
+}
+
+/** True if all nodes allow the commands of the step activate-masters. */
+export async function mayPromote({ pool }: Tools, { nodes }: Topology): Promise<boolean> {
+  const commands = ['cluster|replicate', 'cluster|failover', 'client|pause', 'dbsize', 'multi', 'exec'];
+  const denials = nodes.map(({ address }) => probeRights(pool.at(address, 'promotion'), commands, []));
+  return (await Promise.all(denials)).flat().length === 0;
 }
 
 /** Reply timeout of an announced address. */

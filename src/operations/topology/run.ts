@@ -9,7 +9,7 @@ import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
 import type { OperationOptions, Tools } from '../../execute/options.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { planCreateAs } from '../create/plan.ts';
-import { runCreatePlan } from '../create/run.ts';
+import { mayPromote, runCreatePlan } from '../create/run.ts';
 import { planApplyLayout } from './plan.ts';
 import { type Comparison, compareLayout } from './plan-differences.ts';
 import { type Found, rosterOf } from './plan-roster.ts';
@@ -107,11 +107,16 @@ async function* make(
   if (away !== undefined) throw new TribError('connect', away.reason, { hint: 'Is the node running?' });
   const topology = apart(found);
   yield { type: 'surveyed', topology };
-  const plan = planFor(found, topology, options);
+  const plan = await planFor(found, topology, options, tools);
   yield* runCreatePlan(plan, topology, tools, options);
 }
 
-function planFor(found: Found, topology: Topology, options: CreateFromOptions): CreatePlan {
+async function planFor(
+  found: Found,
+  topology: Topology,
+  options: CreateFromOptions,
+  tools: Tools,
+): Promise<CreatePlan> {
   const { holders, laidOut, nodeOf } = rosterOf(options.layout, found, false);
   const replicas = laidOut.replicas.flatMap((place) => {
     const [node, master] = [nodeOf(place.node), nodeOf(place.master)];
@@ -121,6 +126,7 @@ function planFor(found: Found, topology: Topology, options: CreateFromOptions): 
     replicas: options.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
     waitServing: options.waitServing ?? false,
     serveAtOnce: options.serveAtOnce ?? false,
+    mayPromote: options.serveAtOnce === true && replicas.length > 0 && (await mayPromote(tools, topology)),
     allowFewMasters: options.allowFewMasters ?? false,
   });
 }

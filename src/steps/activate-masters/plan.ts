@@ -20,7 +20,7 @@ export interface Activation {
 
 export const activateMastersKind: StepKind<ActivateMasters> = {
   describe: ({ masters }) =>
-    `promote ${masters.map(({ node }) => nameOfRef(node)).join(', ')}, so that they serve clients at once`,
+    `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
   needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
   whyNot: () => [],
   parse: (fields) => ({

@@ -12,7 +12,8 @@ export interface AssignSlots {
 }
 
 export const assignSlotsKind: StepKind<AssignSlots> = {
-  describe: ({ node, slots }) => `assign slots ${formatRanges(slots, ',')} to ${nameOfRef(node)}`,
+  describe: ({ node, slots, through }) =>
+    `assign slots ${formatRanges(slots, ',')} to ${through ? `${nameOfRef(through)}, until ${nameOfRef(node)} takes over` : nameOfRef(node)}`,
   needs: ({ node, through }) => (through === undefined ? [node] : [node, through]),
   whyNot({ node, slots, through }, topology) {
     const owners = slotOwners(topology);
