@@ -30,10 +30,12 @@ function sorted(value) {
 const expandTemplate = (text, id) =>
   text.replaceAll('<%= config.bin %>', 'trib').replaceAll('<%= command.id %>', id);
 
-function flagRow({ name, char, summary, helpValue, default: fallback, env }) {
-  const names = [char && `-${char}`, `--${name}${helpValue ? ` ${helpValue}` : ''}`]
+function flagRow({ name, char, summary, helpValue, options, allowNo, default: fallback, env }) {
+  const value = helpValue ?? options?.join('|');
+  const names = [char && `-${char}`, `--${name}${value ? ` ${value}` : ''}`, allowNo && `--no-${name}`]
     .filter(Boolean)
-    .join(', ');
+    .join(', ')
+    .replaceAll('|', '\\|');
   const notes = [
     fallback !== undefined && fallback !== false && `Default: ${fallback}.`,
     env && `Environment: \`${env}\`.`,

@@ -13,8 +13,8 @@ import {
 /** Examples that are not run, with the reason. An entry that no longer occurs on its page fails the test. */
 export const notRun: readonly (readonly [page: string, example: string, reason: string])[] = [
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
-  ['README.md', 'npm install --global ./trib-0.1.0.tgz', 'changes this machine, and needs the network'],
-  ['README.md', 'npm install --save-dev ../trib/trib-0.1.0.tgz', 'needs the network'],
+  ['README.md', 'npm install --global ./trib-0.2.0.tgz', 'changes this machine, and needs the network'],
+  ['README.md', 'npm install --save-dev ../trib/trib-0.2.0.tgz', 'needs the network'],
   ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
   [
     'docs/local-clusters.md',
@@ -152,6 +152,19 @@ export const scenes: Readonly<Record<string, Scene>> = {
           'esbuild example.ts --outfile=example.mjs && node example.mjs',
         ],
       },
+    },
+  },
+
+  'docs/library.md': {
+    engine: 'bundled',
+    steps: {
+      'ts 1': {
+        files: { 'check.mjs': 'ts 1', 'plan.mjs': 'ts 2', 'apply.mjs': 'ts 3' },
+        run: ['mkdir node_modules && ln -s "$PROJECT" node_modules/trib', 'test "$(node check.mjs)" = true'],
+        before: [createCluster(local)],
+      },
+      'ts 2': { run: ['node plan.mjs && test -s plan.json'] },
+      'ts 3': { run: ['test "$(node apply.mjs)" = "true 100"'] },
     },
   },
 
