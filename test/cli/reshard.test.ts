@@ -15,7 +15,7 @@ describeOnRedis7('trib reshard', (redis7) => {
   let first: string;
   const dataset = makeDataset(20_000, seed, Date.now());
   beforeAll(async () => {
-    live = await startCluster(4, redis7);
+    live = await startCluster(4, { ...redis7, nodeTimeoutMs: 5000 });
     first = live.addresses[0] ?? '';
     await loadDataset(live.ports[0] ?? 0, dataset);
   });
