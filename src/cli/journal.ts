@@ -3,13 +3,16 @@
  * resume` finds it after a crash. The cluster itself shows which steps are done. A newer plan for the same slots
  * replaces an older one.
  */
+
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
+import { tryParseJson } from '../core/schema.ts';
 import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
@@ -110,12 +113,11 @@ function isUnderWay(name: string): boolean {
 function readable(file: string): Unfinished | undefined {
   try {
     const text = readFileSync(file, 'utf8');
-    const { otherSlots }: { otherSlots?: unknown } = JSON.parse(text);
     return {
       file,
       plan: parsePlan(text),
       begunMs: begunMsOf(basename(file)),
-      otherSlots: Array.isArray(otherSlots) ? otherSlots.map(String) : undefined,
+      otherSlots: tryParseJson(text, v.object({ otherSlots: v.array(v.string()) }))?.otherSlots,
     };
   } catch {
     return undefined;

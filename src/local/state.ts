@@ -1,4 +1,5 @@
 /** Saves the state of a local cluster from `trib up` to `trib down`, as one file that is replaced atomically. */
+
 import {
   closeSync,
   fsyncSync,
@@ -11,7 +12,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
+import { integer, tryParseJson } from '../core/schema.ts';
 import type { Engine } from './engine.ts';
 import type { PasswordNote } from './password.ts';
 import type { NodeProcess } from './process.ts';
@@ -104,63 +107,27 @@ export function readState(dir: string): LocalCluster | undefined {
 }
 
 function parseState(text: string): LocalCluster | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-  return isLocalCluster(value) ? value : undefined;
-}
-
-function isLocalCluster(value: unknown): value is LocalCluster {
-  if (typeof value !== 'object' || value === null) return false;
-  const {
-    version,
-    engine,
-    nodes,
-    ownsDir,
-    masterName = '',
-    kept,
-    password,
-    tls,
-  } = value as Partial<LocalCluster>;
-  return (
-    version === 1 &&
-    (engine === 'bundled' || engine === 'redis-server') &&
-    typeof ownsDir === 'boolean' &&
-    typeof masterName === 'string' &&
-    (kept === undefined || Number.isInteger(kept?.nodeTimeoutMs)) &&
-    (password === undefined || isNote(password)) &&
-    (tls === undefined || tls === 'made' || areTexts([tls?.cacert, tls?.cert, tls?.key])) &&
-    Array.isArray(nodes) &&
-    nodes.every(isLocalNode)
-  );
-}
-
-function isNote(value: unknown): value is PasswordNote {
-  if (typeof value !== 'object' || value === null) return false;
-  const { user = '', proof = '' } = value as Partial<PasswordNote>;
-  return areTexts([user, proof]);
-}
-
-function areTexts(values: readonly unknown[]): boolean {
-  return values.every((value) => typeof value === 'string');
-}
-
-function isLocalNode(value: unknown): value is LocalNode {
-  if (typeof value !== 'object' || value === null) return false;
-  const { pid, startId, port, dir, sentinel = true } = value as Partial<LocalNode>;
-  return (
-    Number.isInteger(pid) &&
-    (pid as number) > 1 &&
-    Number.isInteger(port) &&
-    typeof startId === 'string' &&
-    sentinel === true &&
-    typeof dir === 'string' &&
+  const node = v.looseObject({
+    pid: integer(2),
+    startId: v.string(),
+    port: integer(),
     // Only a plain name: `trib down` removes this folder and must never remove anything else.
-    /^[0-9]+$/.test(dir)
-  );
+    dir: v.pipe(v.string(), v.digits()),
+    sentinel: v.optional(v.literal(true)),
+  });
+  const tlsFiles = v.object({ cacert: v.string(), cert: v.string(), key: v.string() });
+  const cluster = v.looseObject({
+    version: v.literal(1),
+    engine: v.picklist(['bundled', 'redis-server']),
+    startedAtMs: v.fallback(v.number(), 0),
+    ownsDir: v.boolean(),
+    masterName: v.optional(v.string()),
+    kept: v.optional(v.looseObject({ nodeTimeoutMs: integer(), replicas: v.exactOptional(integer()) })),
+    password: v.optional(v.object({ user: v.optional(v.string()), proof: v.optional(v.string()) })),
+    tls: v.optional(v.union([v.literal('made'), tlsFiles])),
+    nodes: v.array(node),
+  });
+  return tryParseJson(text, cluster);
 }
 
 /** Files in the cluster's folder that `trib down` removes, besides the folders of the nodes. */

@@ -3,11 +3,12 @@
  * nodes.json in redis-cli's format. execute/backup/ handles the files. Source of nodes.json: redis-cli.c
  * clusterManagerNodeGetJSON.
  */
+import * as v from 'valibot';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { integer, parseFile } from '../core/schema.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
-import { Fields } from './fields.ts';
 
 export const MANIFEST_FILE = 'backup.json';
 export const NODES_FILE = 'nodes.json';
@@ -54,38 +55,26 @@ export function serialiseManifest(manifest: BackupManifest): string {
 
 /** Throws a TribError ("usage") that names the invalid field. */
 export function parseManifest(text: string): BackupManifest {
-  const fields = Fields.ofFile(text, { format: FORMAT, version: VERSION }, notAManifest);
-  const files = fields.objects('files').map(fileOf);
-  if (files.length === 0) throw notAManifest('it lists no files');
-  return {
-    createdAt: fields.text('createdAt'),
-    currentEpoch: fields.whole('currentEpoch'),
-    missingSlots: fields.text('missingSlots'),
-    files,
-  };
-}
-
-function fileOf(fields: Fields): BackupFile {
-  const file = fields.text('file');
-  // Reject names that lead out of the folder.
-  if (!/^[\w.:[\]-]+\.rdb$/.test(file)) throw notAManifest(`"${file}" is not the name of an RDB file`);
-  const sha256 = fields.text('sha256');
-  if (!/^[0-9a-f]{64}$/.test(sha256)) throw notAManifest(`the sha256 of ${file} is invalid`);
-  return {
-    file,
-    sha256,
-    bytes: fields.whole('bytes'),
-    rdbVersion: fields.whole('rdbVersion'),
-    keys: fields.whole('keys'),
-    slots: fields.text('slots'),
-    configEpoch: fields.whole('configEpoch'),
-    master: ownerOf(fields.object('master')),
-    savedFrom: ownerOf(fields.object('savedFrom')),
-  };
-}
-
-function ownerOf(fields: Fields): BackupFile['master'] {
-  return { id: fields.text('id'), address: fields.text('address') };
+  const owner = v.object({ id: v.string(), address: v.string() });
+  const file = v.object({
+    // Reject names that lead out of the folder.
+    file: v.pipe(v.string(), v.regex(/^[\w.:[\]-]+\.rdb$/, 'is not the name of an RDB file')),
+    sha256: v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/)),
+    bytes: integer(),
+    rdbVersion: integer(),
+    keys: integer(),
+    slots: v.string(),
+    configEpoch: integer(),
+    master: owner,
+    savedFrom: owner,
+  });
+  const manifest = v.object({
+    files: v.pipe(v.array(file), v.nonEmpty('is empty')),
+    createdAt: v.string(),
+    currentEpoch: integer(),
+    missingSlots: v.string(),
+  });
+  return parseFile(text, { format: FORMAT, version: VERSION }, manifest, notAManifest);
 }
 
 function notAManifest(why: string): TribError {

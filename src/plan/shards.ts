@@ -12,7 +12,6 @@ import {
 } from '../cluster/topology.ts';
 import { mastersIn } from '../steps/kinds.ts';
 import { type NodeRef, refTo } from '../steps/step-kind.ts';
-import type { Fields } from './fields.ts';
 import type { Plan } from './plan.ts';
 
 /** A master and its replicas when the plan was made. */
@@ -36,11 +35,6 @@ export function withShards(plan: Plan, topology: Topology): Plan {
     .filter(({ master, replicas }) => [master, ...replicas].some(({ id }) => named.has(id)))
     .map(({ master, replicas }): Shard => ({ master: refTo(master), replicas: replicas.map(refTo) }));
   return shards.length === 0 ? plan : { ...plan, shards };
-}
-
-/** Throws a TribError ("usage"). */
-export function shardIn(fields: Fields): Shard {
-  return { master: fields.node('master'), replicas: fields.nodes('replicas') };
 }
 
 /** The shards of a plan. Plans of older versions have none; for these only the masters in their moves are known. */

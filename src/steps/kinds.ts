@@ -82,13 +82,6 @@ export function kindOf<S extends Step>({ kind }: S): StepKind<S> {
   return stepKinds[kind] as unknown as StepKind<S>;
 }
 
-/** The definition of a kind by its name in a file; undefined if unknown. */
-export function kindNamed(name: string): StepKind<Step> | undefined {
-  return Object.hasOwn(stepKinds, name)
-    ? (stepKinds[name as Step['kind']] as unknown as StepKind<Step>)
-    : undefined;
-}
-
 /** Describes a step to an operator. */
 export function describeStep(step: Step): string {
   return kindOf(step).describe(step);

@@ -1,10 +1,9 @@
 /**
- * Defines a kind of step: how it is described, which nodes it needs, why it can no longer be executed, how it changes
- * after a failover, and how it is parsed. Each kind has a folder with plan.ts, listed in kinds.ts, and run.ts, listed
+ * Defines a kind of step: how it is described, which nodes it needs, why it can no longer be executed, and how it
+ * changes after a failover. Each kind has a folder with plan.ts, listed in kinds.ts, and run.ts, listed
  * in engine/executor.ts.
  */
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
-import type { Fields } from '../plan/fields.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 export interface NodeRef {
@@ -26,8 +25,6 @@ export interface StepKind<S> {
    * nothing is left to do. Kinds without this method mean exactly the nodes that they name.
    */
   follow?(step: S, masterNow: (node: NodeRef) => NodeRef): S | undefined;
-  /** Throws a TribError ("usage"). */
-  parse(fields: Fields): S;
 }
 
 /** True for a topology without nodes, which stands for a cluster where no step is done yet. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import { planCreate } from '../../src/operations/create/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
-import { defaultMoveOptions, type Plan } from '../../src/plan/plan.ts';
+import { defaultMoveOptions, engines, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/views.ts';
 
@@ -46,6 +46,19 @@ describe('Plans in files', () => {
     expect(() => parsePlan(JSON.stringify(plan))).toThrow(
       expect.objectContaining({ code: 'usage', message: expect.stringContaining('is not a trib plan') }),
     );
+  });
+
+  it.each([
+    [{ seed: { host: 'h' } }, 'seed.port is missing'],
+    [{ seed: { host: 1 } }, 'seed.host is not a string'],
+    [{ slots: 1.5 }, 'slots is not an integer of at least 0'],
+    [{ steps: {} }, 'steps is not a list'],
+    [{ steps: [{ kind: 'jump' }] }, 'steps[0].kind is an unknown step ("jump")'],
+    [{ steps: [{ kind: 'meet', nodes: [{ id: 'x' }] }] }, 'steps[0].nodes[0].id is not a node ID'],
+    [{ options: { timeoutMs: 1, engine: 'x' } }, `options.engine is not one of ${engines.join(', ')}`],
+  ])('name the invalid field in %j', (change, why) => {
+    const text = JSON.stringify({ format: 'trib-plan', ...plans[1]?.[1], ...change });
+    expect(() => parsePlan(text)).toThrow(`The file is not a trib plan: ${why}.`);
   });
 
   it.each(['', '[]', 'null', '{"format":"trib-plan"', '"trib-plan"'])(

@@ -2,7 +2,9 @@
  * Encodes the messages between running jobs and processes that query them: JSON on Pub/Sub channels of the cluster.
  * Anyone can publish there, so malformed messages are ignored.
  */
-import { type PlanOperation, planOperations } from '../../plan/plan.ts';
+import * as v from 'valibot';
+import { integer, tryParseJson } from '../../core/schema.ts';
+import { planOperations } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { RunningJob } from './running-jobs.ts';
 
@@ -45,26 +47,13 @@ export function encodeQuestion(question: Question): string {
 
 /** Undefined if the text is not a question. */
 export function parseQuestion(text: string): Question | undefined {
-  const fields = objectIn(text);
-  const answerTo = fields?.['answerTo'];
-  if (typeof answerTo !== 'string' || !answerTo.startsWith(answersPrefix)) return undefined;
-  const change = fields?.['change'];
-  if (change === undefined) return { answerTo };
-  if (!isObject(change)) return undefined;
-  const { paused, keysPerSecond, maxPauseMs } = change;
-  const isValid =
-    (paused === undefined || typeof paused === 'boolean') &&
-    (keysPerSecond === undefined || keysPerSecond === null || isWhole(keysPerSecond, 1, mostKeysPerSecond)) &&
-    (maxPauseMs === undefined || isWhole(maxPauseMs, 1, longestPauseMs));
-  if (!isValid) return undefined;
-  return {
-    answerTo,
-    change: {
-      ...(paused === undefined ? {} : { paused }),
-      ...(keysPerSecond === undefined ? {} : { keysPerSecond }),
-      ...(maxPauseMs === undefined ? {} : { maxPauseMs }),
-    },
-  };
+  const change = v.object({
+    paused: v.exactOptional(v.boolean()),
+    keysPerSecond: v.exactOptional(v.nullable(integer(1, mostKeysPerSecond))),
+    maxPauseMs: v.exactOptional(integer(1, longestPauseMs)),
+  });
+  const answerTo = v.pipe(v.string(), v.startsWith(answersPrefix));
+  return parseMessage(text, v.object({ answerTo, change: v.exactOptional(change) }));
 }
 
 export function encodeAnswer(answer: Answer): string {
@@ -73,63 +62,31 @@ export function encodeAnswer(answer: Answer): string {
 
 /** Undefined if the text is not an answer. */
 export function parseAnswer(text: string): Answer | undefined {
-  const fields = objectIn(text);
-  const [job, slots, notes] = [fields?.['job'], fields?.['slots'], fields?.['notes']];
-  if (!isObject(job) || !Array.isArray(slots) || !Array.isArray(notes)) return undefined;
-  const parsed = parseJob(job);
-  if (parsed === undefined || !slots.every(isRange)) return undefined;
-  return { job: parsed, slots, notes: notes.map(String) };
+  // A job with an unreadable figure is still a running job.
+  const count = v.fallback(v.pipe(v.number(), v.finite()), 0);
+  const countOrNull = v.fallback(v.nullable(v.pipe(v.number(), v.finite())), null);
+  const job = v.object({
+    id: v.string(),
+    operation: v.picklist(planOperations),
+    startedAt: v.pipe(
+      v.string(),
+      v.check((time) => !Number.isNaN(Date.parse(time))),
+    ),
+    host: v.string(),
+    pid: count,
+    slots: v.object({ done: count, total: count }),
+    keys: v.object({ done: count, total: countOrNull }),
+    keysPerSecond: count,
+    limits: v.object({
+      paused: v.fallback(v.boolean(), false),
+      keysPerSecond: countOrNull,
+      maxPauseMs: countOrNull,
+    }),
+  });
+  const slots = v.array(v.object({ first: integer(0, 16_383), last: integer(0, 16_383) }));
+  return parseMessage(text, v.object({ job, slots, notes: v.array(v.string()) }));
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-function parseJob(fields: Fields): RunningJob | undefined {
-  const { id, operation, startedAt, host, pid, slots, keys, keysPerSecond, limits } = fields;
-  if (!isObject(slots) || !isObject(keys) || !isObject(limits)) return undefined;
-  if (typeof id !== 'string' || typeof startedAt !== 'string' || typeof host !== 'string') return undefined;
-  if (!isOperation(operation) || Number.isNaN(Date.parse(startedAt))) return undefined;
-  return {
-    ...{ id, operation, startedAt, host, pid: numberFrom(pid) },
-    slots: { done: numberFrom(slots['done']), total: numberFrom(slots['total']) },
-    keys: { done: numberFrom(keys['done']), total: numberOrNull(keys['total']) },
-    keysPerSecond: numberFrom(keysPerSecond),
-    limits: {
-      paused: limits['paused'] === true,
-      keysPerSecond: numberOrNull(limits['keysPerSecond']),
-      maxPauseMs: numberOrNull(limits['maxPauseMs']),
-    },
-  };
-}
-
-function objectIn(text: string): Fields | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) && value['v'] === MESSAGE_VERSION ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isOperation(value: unknown): value is PlanOperation {
-  return planOperations.some((operation) => operation === value);
-}
-
-function isRange(value: unknown): value is SlotRange {
-  return isObject(value) && isWhole(value['first'], 0, 16_383) && isWhole(value['last'], 0, 16_383);
-}
-
-function isWhole(value: unknown, min: number, max: number): value is number {
-  return Number.isInteger(value) && Number(value) >= min && Number(value) <= max;
-}
-
-function numberFrom(value: unknown): number {
-  return typeof value === 'number' && Number.isFinite(value) ? value : 0;
-}
-
-function numberOrNull(value: unknown): number | null {
-  return typeof value === 'number' && Number.isFinite(value) ? value : null;
+function parseMessage<T>(text: string, body: v.GenericSchema<unknown, T>): T | undefined {
+  return tryParseJson(text, v.object({ v: v.literal(MESSAGE_VERSION) })) && tryParseJson(text, body);
 }

@@ -23,10 +23,4 @@ export const activateMastersKind: StepKind<ActivateMasters> = {
     `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
   needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'activate-masters',
-    masters: fields
-      .objects('masters')
-      .map((master) => ({ node: master.node('node'), through: master.node('through') })),
-  }),
 };

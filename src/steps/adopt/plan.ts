@@ -27,10 +27,4 @@ export const adoptKind: StepKind<Adopt> = {
       )
       .map((master) => `${nameOfNode(master)} serves some of the slots ${formatRanges(slots, ',')} now.`);
   },
-  parse: (fields) => ({
-    kind: 'adopt',
-    node: fields.node('node'),
-    slots: fields.slots('slots'),
-    members: fields.nodes('members'),
-  }),
 };

@@ -24,10 +24,4 @@ export const assignSlotsKind: StepKind<AssignSlots> = {
     const names = new Set(taken.flatMap((slot) => owners[slot] ?? []).map(nameOfNode));
     return [`Slots ${formatRanges(rangesOf(taken), ',')} belong to ${[...names].join(', ')} now.`];
   },
-  parse: (fields) => ({
-    kind: 'assign-slots',
-    node: fields.node('node'),
-    slots: fields.slots('slots'),
-    ...(fields.has('through') ? { through: fields.node('through') } : {}),
-  }),
 };

@@ -28,10 +28,4 @@ export const cancelMigrationKind: StepKind<CancelMigration> = {
     `cancel the failed migration of slots ${formatRanges(slots, ',')} on ${nodes.map(nameOfRef).join(' and ')}`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'cancel-migration',
-    id: fields.text('id'),
-    nodes: fields.nodes('nodes'),
-    slots: fields.slots('slots'),
-  }),
 };

@@ -47,12 +47,6 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
       slotOwners(topology),
     ),
   ],
-  parse: (fields) => ({
-    kind: 'take-slots',
-    node: fields.node('node'),
-    slots: fields.slots('slots'),
-    target: fields.has('target') ? fields.node('target') : undefined,
-  }),
 };
 
 export const dropClaimKind: StepKind<DropClaim> = {
@@ -60,13 +54,6 @@ export const dropClaimKind: StepKind<DropClaim> = {
     `drop the claim of ${nameOfRef(node)} to slots ${formatRanges(slots, ',')}, which belong to ${nameOfRef(owner)}`,
   needs: ({ node, owner }) => [node, owner],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'drop-claim',
-    node: fields.node('node'),
-    owner: fields.node('owner'),
-    slots: fields.slots('slots'),
-    opens: fields.flag('opens'),
-  }),
 };
 
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
@@ -74,10 +61,4 @@ export const announceSlotsKind: StepKind<AnnounceSlots> = {
     `notify ${nodes.map(nameOfRef).join(', ')} that slots ${formatRanges(slots, ',')} belong to ${nameOfRef(owner)}`,
   needs: ({ owner }) => [owner],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'announce-slots',
-    owner: fields.node('owner'),
-    slots: fields.slots('slots'),
-    nodes: fields.nodes('nodes'),
-  }),
 };

@@ -14,11 +14,6 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
   needs: ({ source, target }) => [source, target],
   whyNot: () => [],
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
-  parse: (fields) => ({
-    kind: 'copy-functions',
-    source: fields.node('source'),
-    target: fields.node('target'),
-  }),
 };
 
 export interface CopyLibraries {
@@ -36,11 +31,4 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
   needs: ({ target }) => [target],
   whyNot: () => [],
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
-  parse: (fields) => ({
-    kind: 'copy-libraries',
-    source: fields.address('source'),
-    isExternal: fields.flag('isExternal'),
-    target: fields.node('target'),
-    libraries: fields.texts('libraries'),
-  }),
 };

@@ -42,12 +42,6 @@ export const failoverKind: StepKind<Failover> = {
     const master = masterNow(step.master);
     return master.id === step.replica.id ? step : { ...step, master };
   },
-  parse: (fields) => ({
-    kind: 'failover',
-    replica: fields.node('replica'),
-    master: fields.node('master'),
-    way: fields.oneOf('way', failoverWays),
-  }),
 };
 
 export const takeOverKind: StepKind<TakeOver> = {
@@ -66,7 +60,6 @@ export const takeOverKind: StepKind<TakeOver> = {
     const master = masterNow(step.master);
     return master.id === step.node.id ? step : { ...step, master };
   },
-  parse: (fields) => ({ kind: 'take-over', node: fields.node('node'), master: fields.node('master') }),
 };
 
 function hasTakenOver(topology: Topology, id: string): boolean {

@@ -25,11 +25,4 @@ export const forgetKind: StepKind<Forget> = {
     const keys = node.view?.keyCount ?? 0;
     return node.slotCount === 0 && keys > 0 ? [`${nameOfNode(node)} contains ${keys} keys now.`] : [];
   },
-  parse: (fields) => ({
-    kind: 'forget',
-    id: fields.text('id'),
-    name: fields.text('name'),
-    nodes: fields.nodes('nodes'),
-    ...(fields.flag('superseded') && { superseded: true }),
-  }),
 };

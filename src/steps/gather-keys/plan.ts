@@ -18,10 +18,4 @@ export const gatherKeysKind: StepKind<GatherKeys> = {
     `move misplaced keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to their owner ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
-  parse: (fields) => ({
-    kind: 'gather-keys',
-    source: fields.node('source'),
-    target: fields.node('target'),
-    slots: fields.slots('slots'),
-  }),
 };

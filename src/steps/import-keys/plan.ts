@@ -28,12 +28,4 @@ export const importKeysKind: StepKind<ImportKeys> = {
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'import-keys',
-    source: fields.address('source'),
-    masters: fields.nodes('masters'),
-    copy: fields.flag('copy'),
-    keys: fields.whole('keys'),
-    ...(fields.has('databases') ? { databases: fields.wholes('databases') } : {}),
-  }),
 };

@@ -26,7 +26,6 @@ export const joinKind: StepKind<Join> = {
       return [`${nameOfNode(found)} has joined another cluster since.`];
     return keys > 0 ? [`${nameOfNode(found)} contains ${keys} keys now.`] : [];
   },
-  parse: (fields) => ({ kind: 'join', node: fields.node('node'), members: fields.nodes('members') }),
 };
 
 function idsKnownTo(topology: Topology, members: readonly NodeRef[]): Set<string> {

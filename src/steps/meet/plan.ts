@@ -16,12 +16,10 @@ export const meetKind: StepKind<Meet> = {
   describe: ({ nodes }) => `connect ${nodes.map(nameOfRef).join(', ')} to each other`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'meet', nodes: fields.nodes('nodes') }),
 };
 
 export const waitJoinedKind: StepKind<WaitJoined> = {
   describe: ({ nodes }) => `wait until all ${nodes.length} nodes know each other`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'wait-joined', nodes: fields.nodes('nodes') }),
 };

@@ -51,13 +51,6 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
     const formerIds = [...new Set([...(step.formerIds ?? []), ...replaced.map(({ id }) => id)])];
     return { ...step, source, target, formerIds };
   },
-  parse: (fields) => ({
-    kind: 'move-slots',
-    source: fields.node('source'),
-    target: fields.node('target'),
-    slots: fields.slots('slots'),
-    ...(fields.has('formerIds') ? { formerIds: fields.texts('formerIds') } : {}),
-  }),
 };
 
 /** True if the target owns every slot, and none of them is open. */

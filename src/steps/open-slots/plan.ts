@@ -36,12 +36,6 @@ export const openSlotsKind: StepKind<OpenSlots> = {
   needs: ({ source, target }) => [source, target],
   // A source that has given up its last slot may have become a replica.
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
-  parse: (fields) => ({
-    kind: 'open-slots',
-    source: fields.node('source'),
-    target: fields.node('target'),
-    slots: fields.slots('slots'),
-  }),
 };
 
 export const closeSlotsKind: StepKind<CloseSlots> = {
@@ -49,13 +43,6 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
     `clear the ${state} state of slots ${formatRanges(slots, ',')} on ${nameOfRef(node)}`,
   needs: ({ node }) => [node],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'close-slots',
-    node: fields.node('node'),
-    state: fields.oneOf('state', ['migrating', 'importing']),
-    otherId: fields.text('otherId'),
-    slots: fields.slots('slots'),
-  }),
 };
 
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
@@ -63,12 +50,6 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
     `close slots ${formatRanges(slots, ',')} on replica ${nameOfRef(replica)}, as on its master ${nameOfRef(master)}`,
   needs: ({ master }) => [master],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'close-on-replica',
-    replica: fields.node('replica'),
-    master: fields.node('master'),
-    slots: fields.slots('slots'),
-  }),
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */

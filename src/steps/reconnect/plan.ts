@@ -14,9 +14,4 @@ export const reconnectKind: StepKind<Reconnect> = {
     `reconnect ${nodes.map(nameOfRef).join(', ')}${forgotten ? '' : ' at their new addresses'}, masters first, and wait until all are connected`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'reconnect',
-    nodes: fields.nodes('nodes'),
-    ...(fields.flag('forgotten') && { forgotten: true }),
-  }),
 };

@@ -13,5 +13,4 @@ export const releaseKind: StepKind<Release> = {
   describe: ({ node }) => `make the replica ${nameOfRef(node)} a master without slots`,
   needs: ({ node }) => [node],
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'release', node: fields.node('node'), members: fields.nodes('members') }),
 };

@@ -21,9 +21,4 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'replica-failover',
-    nodes: fields.nodes('nodes'),
-    allow: fields.flag('allow'),
-  }),
 };

@@ -18,5 +18,4 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
   needs: ({ node }) => [node],
   whyNot: () => [],
   follow: (step, masterNow) => ({ ...step, node: masterNow(step.node) }),
-  parse: (fields) => ({ kind: 'replica-migration', node: fields.node('node'), allow: fields.flag('allow') }),
 };

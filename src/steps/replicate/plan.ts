@@ -34,12 +34,4 @@ export const replicateKind: StepKind<Replicate> = {
     const master = masterNow(step.master);
     return master.id === step.node.id ? undefined : { ...step, master };
   },
-  parse: (fields) => ({
-    kind: 'replicate',
-    node: fields.node('node'),
-    master: fields.node('master'),
-    formerMasterId: fields.has('formerMasterId') ? fields.text('formerMasterId') : '',
-    ...(fields.has('passingMasterIds') ? { passingMasterIds: fields.texts('passingMasterIds') } : {}),
-    ...(fields.flag('drainedBefore') ? { drainedBefore: true } : {}),
-  }),
 };

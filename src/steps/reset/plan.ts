@@ -11,5 +11,4 @@ export const resetKind: StepKind<Reset> = {
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'reset', node: fields.node('node') }),
 };

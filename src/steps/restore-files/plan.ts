@@ -1,5 +1,4 @@
 /** Plans the steps that restore functions and keys from a backup. */
-import type { Fields } from '../../plan/fields.ts';
 import type { NodeRef, StepKind } from '../step-kind.ts';
 
 /** A verified RDB file. */
@@ -40,12 +39,6 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'restore-files',
-    masters: fields.nodes('masters'),
-    files: fields.objects('files').map(fileOf),
-    ...(fields.flag('allDatabases') && { allDatabases: true }),
-  }),
 };
 
 export const loadFunctionsKind: StepKind<LoadFunctions> = {
@@ -53,20 +46,4 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
     `load the functions of ${libraries.join(', ')} into ${masters.length} masters`,
   needs: ({ masters }) => masters,
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'load-functions',
-    masters: fields.nodes('masters'),
-    files: fields.objects('files').map(fileOf),
-    libraries: fields.texts('libraries'),
-  }),
 };
-
-function fileOf(fields: Fields): VerifiedFile {
-  return {
-    file: fields.text('file'),
-    bytes: fields.whole('bytes'),
-    sha256: fields.text('sha256'),
-    modifiedMs: fields.whole('modifiedMs'),
-    keys: fields.whole('keys'),
-  };
-}

@@ -28,13 +28,6 @@ export const rollBackKind: StepKind<RollBack> = {
   needs: ({ source, target }) => [source, target],
   whyNot: ({ source, target }, topology) =>
     [source, target].flatMap(({ id }) => notMaster(nodeById(topology, id))),
-  parse: (fields) => ({
-    kind: 'roll-back',
-    source: fields.node('source'),
-    target: fields.node('target'),
-    slots: fields.slots('slots'),
-    ...(fields.has('bystanderId') && { bystanderId: fields.text('bystanderId') }),
-  }),
 };
 
 /**

@@ -11,9 +11,4 @@ export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
   describe: ({ node, epoch }) => `set the config epoch of ${nameOfRef(node)} to ${epoch}`,
   needs: ({ node }) => [node],
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'set-config-epoch',
-    node: fields.node('node'),
-    epoch: fields.whole('epoch'),
-  }),
 };

@@ -12,9 +12,4 @@ export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   // An unreachable node does not prevent the change on the others; it is reported at the end.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
   whyNot: () => [],
-  parse: (fields) => ({
-    kind: 'set-node-timeout',
-    node: fields.node('node'),
-    timeoutMs: fields.whole('timeoutMs'),
-  }),
 };

@@ -16,9 +16,4 @@ export const waitReplicaSyncKind: StepKind<WaitReplicaSync> = {
     const master = masterNow(step.master);
     return master.id === step.replica.id ? undefined : { ...step, master };
   },
-  parse: (fields) => ({
-    kind: 'wait-replica-sync',
-    replica: fields.node('replica'),
-    master: fields.node('master'),
-  }),
 };

@@ -21,12 +21,10 @@ export const waitAgreementKind: StepKind<WaitAgreement> = {
   // Nodes that have left need not agree.
   needs: () => [],
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'wait-agreement', nodes: fields.nodes('nodes'), roles: fields.flag('roles') }),
 };
 
 export const waitServingKind: StepKind<WaitServing> = {
   describe: () => 'wait until every master serves clients and every replica is connected',
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
-  parse: (fields) => ({ kind: 'wait-serving', nodes: fields.nodes('nodes') }),
 };
