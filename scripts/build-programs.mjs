@@ -1,6 +1,6 @@
 // Builds the programs trib and trib-node, each as one file, because Node.js loads that faster than a hundred modules.
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { dirname } from 'node:path';
 import { build } from 'esbuild';
 
 export const commonJs = {
@@ -38,20 +38,18 @@ const apart = {
   },
 };
 
-/** Loaded by oclif for what trib does not do: print debug output, and search folders for commands. */
-const unused = {
-  name: 'unused',
+/** With DEBUG=* in the environment, oclif would print the command line, and so a password. */
+const noDebugOutput = {
+  name: 'no-debug-output',
   setup: ({ onLoad, onResolve }) => {
-    onResolve({ filter: /^(debug|tinyglobby)$/ }, ({ path }) => ({ path, namespace: 'unused' }));
-    onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: 'module.exports = () => () => {};' }));
+    onResolve({ filter: /^debug$/ }, ({ path }) => ({ path, namespace: 'silent' }));
+    onLoad({ filter: /./, namespace: 'silent' }, () => ({ contents: 'module.exports = () => () => {};' }));
   },
 };
 
 /** Modules of Node.js that most runs import but never call. */
 const rareBuiltins =
   /^node:(child_process|crypto|dns\/promises|fs\/promises|readline|tls|worker_threads|zlib)$/;
-/** What oclif loads for its help, its own output and its errors, although a command only parses flags. */
-const rareOfOclif = /^(\.\.?\/(config|config\/util|help|help\/index|ux)|[./]+\/ux\/theme|ejs|wrap-ansi)$/;
 
 /** Loads these modules when one of their exports is first used. */
 const onDemand = {
@@ -61,18 +59,13 @@ const onDemand = {
     onResolve({ filter: rareBuiltins }, (request) =>
       request.namespace === namespace ? undefined : { path: request.path, namespace },
     );
-    onResolve({ filter: rareOfOclif }, ({ path, importer, resolveDir, namespace: from }) => {
-      if (from === namespace || !importer.includes('@oclif')) return undefined;
-      return { path: path.startsWith('.') ? `./${relative('.', join(resolveDir, path))}` : path, namespace };
-    });
     // The proxy is the prototype, because esbuild copies the own properties of what an ES module imports.
     onLoad({ filter: /./, namespace }, ({ path }) => ({
-      resolveDir: process.cwd(),
       contents: `let loaded;
         const get = (_, name) => {
           if (name === '__esModule') return true;
           loaded ??= require(${JSON.stringify(path)});
-          return name === 'default' && !loaded.__esModule ? loaded : loaded[name];
+          return name === 'default' ? loaded : loaded[name];
         };
         module.exports = Object.create(new Proxy({}, { get }));`,
     }));
@@ -80,8 +73,8 @@ const onDemand = {
 };
 
 /** Packages in `external` are loaded from node_modules. */
-export async function buildPrograms(outdir, external) {
-  await build({
+export function buildPrograms(outdir, external) {
+  return build({
     ...commonJs,
     bundle: true,
     platform: 'node',
@@ -100,7 +93,8 @@ export async function buildPrograms(outdir, external) {
     outExtension: { '.js': '.cjs' },
     outdir,
     write: false,
+    metafile: true,
     supported: { 'dynamic-import': false },
-    plugins: [toAscii, apart, unused, onDemand],
+    plugins: [toAscii, apart, noDebugOutput, onDemand],
   });
 }

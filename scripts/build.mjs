@@ -8,21 +8,29 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { buildPrograms, commonJs } from './build-programs.mjs';
+import { licenseNotices, NOTICES_FILE } from './licenses.mjs';
 
 process.chdir(join(import.meta.dirname, '..'));
 const outdir = `dist.${process.pid}`;
 
 // Bundling oclif halves its load time, because it has hundreds of small files. Dependencies that only a terminal
 // needs are not bundled and are loaded on demand.
-const bundled = ['@oclif/core', 'redis-parser'];
+const bundled = ['@oclif/core', 'redis-parser', 'valibot'];
 const { dependencies, peerDependencies } = JSON.parse(await readFile('package.json', 'utf8'));
 
 const external = Object.keys({ ...dependencies, ...peerDependencies }).filter(
   (name) => !bundled.includes(name),
 );
-const shared = { bundle: true, platform: 'node', target: 'node20', external, logLevel: 'warning' };
+const shared = {
+  bundle: true,
+  platform: 'node',
+  target: 'node20',
+  external,
+  logLevel: 'warning',
+  metafile: true,
+};
 const api = { index: 'src/index.ts', testing: 'src/testing/index.ts' };
-await build({
+const library = await build({
   ...shared,
   format: 'esm',
   // redis-parser is CommonJS and needs it.
@@ -43,10 +51,11 @@ await build({ ...shared, ...commonJs, entryPoints: api, outdir: `${outdir}/cjs` 
 // ES modules are bundled, because code from the cache of bin/load-program.js cannot use import(), and require() cannot
 // load them before Node.js 20.19.
 const esModules = ['ora', 'fast-string-width', 'inquirer'];
-await buildPrograms(
+const programs = await buildPrograms(
   `${outdir}/programs`,
   external.filter((name) => !esModules.includes(name)),
 );
+await writeFile(join(outdir, NOTICES_FILE), licenseNotices([library, programs]));
 
 const tsc = createRequire(import.meta.url)
   .resolve('typescript/package.json')
@@ -56,12 +65,23 @@ await promisify(execFile)(process.execPath, [
   '-p',
   'tsconfig.build.json',
   '--outDir',
-  `${outdir}/types`,
+  `${outdir}/all-types`,
 ]).catch((error) => {
   process.stderr.write(error.stdout ?? String(error));
   process.exitCode = 1;
 });
 await writeFile(`${outdir}/cjs/package.json`, '{ "type": "commonjs" }\n');
-await cp(`${outdir}/types`, `${outdir}/cjs/types`, { recursive: true });
+
+// Ship only the declarations that the entry points refer to. The loop also visits what it adds to the set.
+const reachable = new Set(['index.d.ts', 'testing/index.d.ts', 'testing/vitest.d.ts']);
+for (const file of reachable) {
+  const source = join(outdir, 'all-types', file);
+  for (const [, path] of (await readFile(source, 'utf8')).matchAll(
+    /(?:from |import[ (])['"](\.[^'"]*)\.[jt]s['"]/g,
+  ))
+    reachable.add(join(file, '..', `${path}.d.ts`));
+  for (const folder of ['types', 'cjs/types']) await cp(source, join(outdir, folder, file));
+}
+await rm(`${outdir}/all-types`, { recursive: true });
 await rm('dist', { recursive: true, force: true });
 await rename(outdir, 'dist');

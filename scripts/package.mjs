@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { buildPrograms } from './build-programs.mjs';
+import { licenseNotices, NOTICES_FILE } from './licenses.mjs';
 
 const run = promisify(execFile);
 const target = resolve(process.argv[2] ?? 'dist/trib');
@@ -18,7 +19,8 @@ const root = join(folder, 'trib');
 const wasm = 'node_modules/wasmoon-lua5.1';
 try {
   // The WebAssembly of Lua is a file that the node finds by its package.
-  await buildPrograms(join(root, 'dist/programs'), ['wasmoon-lua5.1/dist/liblua5.1.wasm']);
+  const programs = await buildPrograms(join(root, 'dist/programs'), ['wasmoon-lua5.1/dist/liblua5.1.wasm']);
+  await writeFile(join(root, NOTICES_FILE), licenseNotices([programs]));
   for (const name of [
     'bin',
     'package.json',
