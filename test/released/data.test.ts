@@ -1,6 +1,7 @@
 import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Cluster, Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
@@ -10,10 +11,9 @@ import { RawConnection } from '../helpers/raw-connection.ts';
 import { type Ran, run, trib } from '../helpers/run.ts';
 import { startStandalone } from '../helpers/standalone.ts';
 
-// Version 0.1.0 wrote these files with ports 15400 to 15405 and bus ports 10000 above. The tests open copies with free ports
-// instead.
+// Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
+// Sentinel), and bus ports 10000 above. The tests open copies with free ports instead.
 const released = join(import.meta.dirname, '../fixtures/released');
-const firstPort = 15_400;
 const nodeCount = 6;
 /** Ports in the plans for an empty node and a standalone server outside the cluster. */
 const [newNode, outside] = [15_406, 15_410];
@@ -37,8 +37,8 @@ beforeEach(async () => {
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 function onFreePorts(text: string): string {
-  return text.replaceAll(/\b([12])540([0-5])\b/g, (_, bus, index) =>
-    String((ports[Number(index)] ?? 0) + (bus === '2' ? 10_000 : 0)),
+  return text.replaceAll(/\b([123])5(?:40|50|52)([0-5])\b/g, (_, kind, index) =>
+    String((ports[Number(index) + (kind === '3' ? 2 : 0)] ?? 0) + (kind === '2' ? 10_000 : 0)),
   );
 }
 
@@ -57,8 +57,10 @@ function rewrite(file: string): void {
 
 /** Renames the folders of a kept cluster's nodes to their new ports. */
 function clusterIn(copy: string): string {
-  for (const [index, port] of ports.entries())
-    renameSync(join(copy, String(firstPort + index)), join(copy, String(port)));
+  // In two steps, because a free port may be the old port of another node.
+  const names = readdirSync(copy);
+  for (const name of names) renameSync(join(copy, name), join(copy, `${name}.old`));
+  for (const name of names) renameSync(join(copy, `${name}.old`), join(copy, onFreePorts(name)));
   return copy;
 }
 
@@ -151,5 +153,59 @@ describe('files from version 0.1.0', () => {
         await live.stop();
       }
     });
+  });
+});
+
+describe('files from commit df28756', () => {
+  async function expectFourKeys(port = 0): Promise<void> {
+    const client = new Cluster([{ host: '127.0.0.1', port }]);
+    try {
+      expect(await client.get('plain')).toBe('value');
+      expect(await client.hgetall('fields')).toEqual({ a: '1', b: '2' });
+      expect(await client.call('HPEXPIRETIME', 'fields', 'FIELDS', 2, 'a', 'b')).toEqual([
+        4_102_444_800_000, -1,
+      ]);
+      expect(await client.call('VSIM', 'vectors', 'ELE', 'east')).toEqual(['east', 'north']);
+      expect(await client.xlen('log')).toBe(1);
+    } finally {
+      client.disconnect();
+    }
+  }
+
+  it('up starts a kept cluster with its data; its plans still apply', async () => {
+    const cluster = clusterIn(copyOf('df28756/keep-cluster'));
+    await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
+    try {
+      await expectFourKeys(ports[0]);
+      const plans = copyOf('df28756/plans');
+      for (const plan of ['drain.json', 'reshard.json'])
+        await expectDone(['apply', join(plans, plan), '--dry-run']);
+    } finally {
+      await expectDone(['down', '--dir', cluster]);
+    }
+  });
+
+  it('up starts a kept master with its Sentinels', async () => {
+    const group = clusterIn(copyOf('df28756/keep-sentinel'));
+    await expectDone(['up', '--dir', group, '--keep', '--detach']);
+    const clients = ports
+      .slice(2, 5)
+      .map((port) => new Redis({ name: 'mymaster', sentinels: [{ host: '127.0.0.1', port }] }));
+    try {
+      for (const client of clients) expect(await client.get('plain')).toBe('value');
+    } finally {
+      for (const client of clients) client.disconnect();
+      await expectDone(['down', '--dir', group]);
+    }
+  });
+
+  it('restore loads a backup', async () => {
+    const live = await startCluster(3, { engine: 'bundled' });
+    try {
+      await expectDone(['restore', join(released, 'df28756/backup'), live.addresses[0] ?? '', '--yes']);
+      await expectFourKeys(live.ports[0]);
+    } finally {
+      await live.stop();
+    }
   });
 });

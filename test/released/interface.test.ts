@@ -11,10 +11,13 @@ async function compare(before: string, after: string): Promise<string> {
   return `${code}: ${stdout.trim()}`;
 }
 
-describe('the interface of version 0.1.0', () => {
+describe('the released interface', () => {
   it.each([
     ['every command, alias, flag, option and default', 'manifest-0.1.0.json', 'oclif.manifest.json'],
     ['every export of the package', 'index-0.1.0.txt', 'src/index.ts'],
+    ['the commands of df28756', 'df28756/manifest.json', 'oclif.manifest.json'],
+    ['the exports of df28756', 'df28756/index.txt', 'src/index.ts'],
+    ['trib/testing of df28756', 'df28756/testing-index.txt', 'src/testing/index.ts'],
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('0: No incompatible changes.');
   });
