@@ -123,7 +123,10 @@ describeOn(allEngines, (engine) => {
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
 
-  it('fix skips slots that redis-cli is moving', needs('redis-cli'), async () => {
+  // redis-cli takes minutes for these keys on nodes in the test process.
+  if (engine === 'bundled') return;
+
+  it('fix skips slots that redis-cli is moving', async () => {
     const before = await slotCountsOf(live);
     await fillSlots(live, slots, 500);
     const ends = [
