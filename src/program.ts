@@ -1,6 +1,6 @@
 /** The program `trib`, for bin/run.js and oclif. It is built as one file, because Node.js loads that fastest. */
 import { main as runMain } from './cli/main.ts';
-import { commands } from './operations/index.ts';
+import * as commands from './operations/index.ts';
 
 export { commands };
 

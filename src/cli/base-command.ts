@@ -2,12 +2,14 @@
  * Base classes of the commands: flags for output, authentication and connections, the session, and error reporting. A
  * command parses its flags and runs an operation. Heavy modules are imported on demand, to keep startup fast.
  */
+
 import { Command } from '@oclif/core/command';
 import { boolean, string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
 import { passwordOf, secretsOf } from './environment.ts';
 import { decimalNumber } from './flags.ts';
+import type { HelpGroup } from './help.ts';
 import type { OutputMode, Session } from './session.ts';
 import { type SourceFlags, sourceCredentialsOf } from './source-flags.ts';
 import { type TlsFlags, tlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
@@ -69,6 +71,7 @@ export type CommonFlags = OutputFlags & Partial<PasswordFlags> & ConnectFlags & 
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
+  declare static group?: HelpGroup;
   #secrets: string[] = [];
 
   /** Opens the session of this run. A password in an address counts if no flag gives one. */

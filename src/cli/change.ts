@@ -1,11 +1,12 @@
 /** Runs a command that changes a cluster: shows the plan, asks for confirmation and starts the operation. */
+
 import type { TribEvent } from '../execute/events.ts';
 import type { OperationOptions } from '../execute/options.ts';
 import { Asker } from './ask.ts';
 import { approvesAll } from './environment.ts';
 import { play } from './play.ts';
 import type { Session } from './session.ts';
-import type { Operation } from './views/view.ts';
+import type { Output } from './views/output.ts';
 
 /** Values of `changeFlags` and `guardFlags` in flags.ts. */
 export interface ChangeFlags {
@@ -21,7 +22,7 @@ export interface ChangeFlags {
 }
 
 export interface Change {
-  readonly operation: Operation;
+  readonly output: Output;
   /** The file that the plan was read from, if any. */
   readonly planOrigin?: string | undefined;
   readonly flags: ChangeFlags;
@@ -36,7 +37,7 @@ export interface Change {
 /** Runs the operation that `begin` returns. Throws what the operation throws. */
 export async function runChange(
   session: Session,
-  { operation, planOrigin, flags, question, questionOnPipe, asker = new Asker(session) }: Change,
+  { output, planOrigin, flags, question, questionOnPipe, asker = new Asker(session) }: Change,
   begin: (options: OperationOptions) => AsyncGenerator<TribEvent, void>,
 ): Promise<void> {
   const onPipe = questionOnPipe ?? question.replace(/\?$/, ' (yes/no)? ');
@@ -44,7 +45,7 @@ export async function runChange(
   await play(
     session,
     {
-      operation,
+      output,
       planFile: flags.plan,
       dryRun: flags['dry-run'],
       planOrigin,

@@ -4,7 +4,19 @@
  */
 import { Config } from '@oclif/core/config';
 import { CommandHelp, Help } from '@oclif/core/help';
-import { groupCommands } from './command-groups.ts';
+
+const titles = {
+  inspect: 'INSPECT A CLUSTER',
+  slots: 'MOVE SLOTS',
+  nodes: 'CHANGE THE NODES OF A CLUSTER',
+  repair: 'REPAIR AND RESUME',
+  data: 'IMPORT, BACK UP AND RESTORE DATA',
+  local: 'RUN A LOCAL CLUSTER',
+  more: 'MORE',
+};
+
+/** Where `trib --help` lists a command. */
+export type HelpGroup = { readonly name: keyof typeof titles; readonly position: number };
 
 const first = ['EXAMPLES', 'USAGE', 'DESCRIPTION'];
 
@@ -23,17 +35,15 @@ class TribHelp extends Help {
 
   protected override formatCommands(commands: Parameters<Help['formatCommands']>[0]): string {
     const width = Math.max(...commands.map(({ id }) => id.length));
-    return groupCommands(commands.map(({ id }) => id))
-      .map(({ title, commands: names }) => {
-        const rows = names.map((name) => [
-          name.padEnd(width),
-          commands.find(({ id }) => id === name)?.summary,
-        ]);
-        const list = this.renderList(rows, {
-          indentation: 2,
-          spacer: '\n',
-          stripAnsi: this.opts.stripAnsi,
-        });
+    const groupOf = ({ group }: Record<string, unknown>) =>
+      (group ?? { name: 'more', position: 0 }) as HelpGroup;
+    return Object.entries(titles)
+      .map(([name, title]) => {
+        const rows = commands
+          .filter((command) => groupOf(command).name === name)
+          .sort((a, b) => groupOf(a).position - groupOf(b).position)
+          .map(({ id, summary }) => [id.padEnd(width), summary]);
+        const list = this.renderList(rows, { indentation: 2, spacer: '\n', stripAnsi: this.opts.stripAnsi });
         return this.section(title, list);
       })
       .join('\n\n');

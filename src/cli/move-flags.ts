@@ -39,7 +39,7 @@ export const moveFlags = {
     max: 100_000,
   }),
   'max-pause': wholeNumber({
-    summary: 'Maximum time that one MIGRATE may block its source; sets the size of the batches.',
+    summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
     helpGroup: 'MOVING',
     helpValue: 'MS',
     min: 1,

@@ -17,11 +17,12 @@ import { writePlan } from './plan-store.ts';
 import { withFields } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import type { Session } from './session.ts';
+import type { Output } from './views/output.ts';
 import { accountNotes, preflightNotes } from './views/safety-notes.ts';
-import { type Operation, viewFor } from './views/view.ts';
+import { viewFor } from './views/view.ts';
 
 export interface PlayOptions {
-  readonly operation: Operation;
+  readonly output: Output;
   /** File of --plan; without it, the journal saves the plan. */
   readonly planFile?: string | undefined;
   /** Changes nothing and saves the plan only to `planFile`. */
@@ -35,10 +36,10 @@ export interface PlayOptions {
 /** Runs the operation that `begin` returns and sets the exit code. Throws what the operation throws. */
 export async function play(
   session: Session,
-  { operation, planFile, dryRun = false, planOrigin, approve }: PlayOptions,
+  { output, planFile, dryRun = false, planOrigin, approve }: PlayOptions,
   begin: (options: OperationOptions) => AsyncGenerator<TribEvent, void>,
 ): Promise<void> {
-  const view = await viewFor(session, operation);
+  const view = await viewFor(session, output);
   const note = (severity: 'note' | 'warning', message: string): void =>
     view.show({ type: 'note', severity, message });
   const journal = new Journal();

@@ -1,62 +1,30 @@
-/** The commands of trib. */
-import { AddNode } from './add-node/command.ts';
-import { Apply } from './apply/command.ts';
-import { Backup } from './backup/command.ts';
-import { Call } from './call/command.ts';
-import { Check } from './check/command.ts';
-import { Completion } from './completion/command.ts';
-import { Create } from './create/command.ts';
-import { DelNode } from './del-node/command.ts';
-import { Diff } from './diff/command.ts';
-import { Down } from './down/command.ts';
-import { Drain } from './drain/command.ts';
-import { Failover } from './failover/command.ts';
-import { Fix } from './fix/command.ts';
-import { Import } from './import/command.ts';
-import { Info } from './info/command.ts';
-import { Node } from './node/command.ts';
-import { Nodes } from './nodes/command.ts';
-import { Pace } from './pace/command.ts';
-import { Rebalance } from './rebalance/command.ts';
-import { ReplaceNode } from './replace-node/command.ts';
-import { Reshard } from './reshard/command.ts';
-import { Restore } from './restore/command.ts';
-import { Resume } from './resume/command.ts';
-import { SetTimeout } from './set-timeout/command.ts';
-import { Slots } from './slots/command.ts';
-import { Status } from './status/command.ts';
-import { Up } from './up/command.ts';
-import { Wait } from './wait/command.ts';
-import { Watch } from './watch/command.ts';
-
-export const commands = {
-  'add-node': AddNode,
-  apply: Apply,
-  backup: Backup,
-  call: Call,
-  check: Check,
-  completion: Completion,
-  create: Create,
-  'del-node': DelNode,
-  diff: Diff,
-  down: Down,
-  drain: Drain,
-  failover: Failover,
-  fix: Fix,
-  import: Import,
-  info: Info,
-  node: Node,
-  nodes: Nodes,
-  pace: Pace,
-  rebalance: Rebalance,
-  'replace-node': ReplaceNode,
-  reshard: Reshard,
-  restore: Restore,
-  resume: Resume,
-  'set-timeout': SetTimeout,
-  slots: Slots,
-  status: Status,
-  up: Up,
-  wait: Wait,
-  watch: Watch,
-};
+/** The commands of trib, exported under their names. */
+export { AddNode as 'add-node' } from './add-node/command.ts';
+export { Apply as apply } from './apply/command.ts';
+export { Backup as backup } from './backup/command.ts';
+export { Call as call } from './call/command.ts';
+export { Check as check } from './check/command.ts';
+export { Completion as completion } from './completion/command.ts';
+export { Create as create } from './create/command.ts';
+export { DelNode as 'del-node' } from './del-node/command.ts';
+export { Diff as diff } from './diff/command.ts';
+export { Down as down } from './down/command.ts';
+export { Drain as drain } from './drain/command.ts';
+export { Failover as failover } from './failover/command.ts';
+export { Fix as fix } from './fix/command.ts';
+export { Import as import } from './import/command.ts';
+export { Info as info } from './info/command.ts';
+export { Node as node } from './node/command.ts';
+export { Nodes as nodes } from './nodes/command.ts';
+export { Pace as pace } from './pace/command.ts';
+export { Rebalance as rebalance } from './rebalance/command.ts';
+export { ReplaceNode as 'replace-node' } from './replace-node/command.ts';
+export { Reshard as reshard } from './reshard/command.ts';
+export { Restore as restore } from './restore/command.ts';
+export { Resume as resume } from './resume/command.ts';
+export { SetTimeout as 'set-timeout' } from './set-timeout/command.ts';
+export { Slots as slots } from './slots/command.ts';
+export { Status as status } from './status/command.ts';
+export { Up as up } from './up/command.ts';
+export { Wait as wait } from './wait/command.ts';
+export { Watch as watch } from './watch/command.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { commands } from '../../src/operations/index.ts';
+import * as commands from '../../src/operations/index.ts';
 import { trib } from '../helpers/run.ts';
 
 describe('trib --help', () => {

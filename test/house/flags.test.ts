@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { commands } from '../../src/operations/index.ts';
+import * as commands from '../../src/operations/index.ts';
 import { layerOf, src } from './layers.ts';
 
 /** Flags that src/cli/base-command.ts reads for all commands, with patterns for the use of the resulting value. */

@@ -6,52 +6,65 @@ import type { Finished, TribEvent } from '../../execute/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
-import { checkLines, remedyLines } from './check-lines.ts';
+import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
 import { clusterInfoLines } from './node-lines.ts';
-import { linesOf, type UsualLines, usualLines } from './operation-lines.ts';
-import { stepLines } from './plan-lines.ts';
-import type { Operation, View } from './view.ts';
+import type { Output, PipeOutput } from './output.ts';
+import { startLines, stepLines } from './plan-lines.ts';
+import type { View } from './view.ts';
 
 /** redis-cli prints a dot for each key; limit them. */
 const mostDots = 100;
+
+const defaults: Required<Omit<PipeOutput, 'progress' | 'checksQuietly'>> = {
+  planned: stepLines,
+  stepStarted: (step, _, session) => startLines(step, session),
+  finished: () => [],
+  // Like `redis-cli --raw`: one line for each array element.
+  replied: ({ node, reply }) => [`${formatAddress(node)}: ${rawText(reply)}`],
+  event: () => [],
+};
+
+function rawText(reply: unknown): string {
+  return Array.isArray(reply) ? reply.map(rawText).join('\n') : String(reply ?? '');
+}
 
 export class HumanView implements View {
   readonly #session: Session;
   /** Kinds of steps that have started before. */
   readonly #started = new Set<Step['kind']>();
-  readonly #operation: Operation;
-  readonly #lines: UsualLines;
+  readonly #output: Output;
+  readonly #lines: typeof defaults & PipeOutput;
   readonly #progress: ((event: TribEvent) => string) | undefined;
   readonly #replies = { ok: 0, failed: 0 };
   #lineIsOpen = false;
   #waitsForJoin = false;
-  #refusesClients = false;
   #findings: readonly Finding[] = [];
   #lastRetry = '';
   #plan: Plan | undefined;
   /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
   #success: string[] = [];
 
-  constructor(session: Session, operation: Operation) {
+  constructor(session: Session, output: Output) {
     this.#session = session;
-    this.#operation = operation;
-    this.#lines = linesOf(operation);
+    this.#output = output;
+    this.#lines = { ...defaults, ...output.pipe };
     this.#progress = this.#lines.progress?.();
   }
 
   show(event: TribEvent): void {
-    this.#writeOn(this.#progress?.(event) ?? '');
+    this.#append(this.#progress?.(event) ?? '');
     switch (event.type) {
       case 'checked':
         this.#checked(event);
         break;
       case 'group-checked':
-        if (this.#operation !== 'up')
+        if (this.#output.findings !== 'hidden')
           this.#print(...groupCheckLines(event.group, event.findings, this.#session.paint));
         break;
       case 'planned':
-        this.#planned(event);
+        this.#plan = event.plan;
+        this.#print(...this.#lines.planned(event.plan, event.topology, this.#session));
         break;
       case 'plan-saved':
         this.#print(`The plan is saved: ${event.file}`);
@@ -64,7 +77,7 @@ export class HumanView implements View {
         if (this.#progress === undefined) this.pause();
         break;
       case 'waiting':
-        if (this.#waitsForJoin) this.#dot();
+        if (this.#waitsForJoin) this.#append('.');
         break;
       case 'slot-moved': {
         if (this.#progress !== undefined) break;
@@ -93,8 +106,6 @@ export class HumanView implements View {
         this.#print(...this.#lines.event(event, this.#session));
         break;
       case 'finished':
-        if (this.#operation === 'check' || (this.#operation === 'fix' && event.outcome === 'done'))
-          this.#print(...remedyLines(this.#findings, this.#session));
         this.#finished(event);
         break;
       default:
@@ -114,22 +125,16 @@ export class HumanView implements View {
     this.#session.write(`${lines.join('\n')}\n`);
   }
 
-  #writeOn(text: string): void {
+  #append(text: string): void {
     if (text === '') return;
     this.#session.write(text);
     this.#lineIsOpen = !text.endsWith('\n');
   }
 
-  #dot(): void {
-    this.#session.write('.');
-    this.#lineIsOpen = true;
-  }
-
   #checked({ topology, findings }: TribEvent & { type: 'checked' }): void {
     const { paint } = this.#session;
-    // `trib up` prints its own summary.
-    if (this.#operation === 'up') return;
-    if (this.#operation === 'check') {
+    if (this.#output.findings === 'hidden') return;
+    if (this.#output.findings === 'result') {
       const impact = describeImpact(topology, findings);
       this.#print(
         ...(impact === undefined ? [] : [paint('red', impact)]),
@@ -138,12 +143,6 @@ export class HumanView implements View {
     }
     this.#findings = findings;
     this.#print(...checkLines(topology, findings, paint, !this.#lines.checksQuietly));
-    this.#refusesClients = findings.some(({ kind }) => kind === 'not-serving');
-  }
-
-  #planned({ plan, topology }: TribEvent & { type: 'planned' }): void {
-    this.#plan = plan;
-    this.#print(...this.#lines.planned(plan, topology, this.#session));
   }
 
   /** Prints repeated reasons only once. */
@@ -163,15 +162,12 @@ export class HumanView implements View {
     const { outcome } = event;
     this.pause();
     if (event.ok) this.#print(...this.#success);
-    this.#print(...this.#lines.finished(event, this.#session, this.#replies));
-    if (this.#operation === 'create' && this.#refusesClients) {
-      this.#print(
-        'The new masters will accept clients after their node timeout, at most 5 s. To wait for that, use --wait.',
-      );
-    }
+    this.#print(
+      ...this.#lines.finished(event, this.#session, { replies: this.#replies, findings: this.#findings }),
+    );
     if (outcome === 'declined') this.#print('Nothing was changed.');
     if (outcome === 'planned') {
-      if (this.#plan !== undefined && this.#lines.planned !== usualLines.planned)
+      if (this.#plan !== undefined && this.#lines.planned !== defaults.planned)
         this.#print(...stepLines(this.#plan));
       this.#print('Nothing was changed: this was a dry run.');
     }

@@ -7,6 +7,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';
+import type { Output } from './output.ts';
 import type { View } from './view.ts';
 
 export class JsonView implements View {
@@ -17,10 +18,11 @@ export class JsonView implements View {
   readonly #notes: unknown[] = [];
   readonly #differing: unknown[] = [];
   #movesSlots = false;
-
+  readonly #output: Output;
   readonly #files: unknown[] = [];
 
-  constructor(session: Session) {
+  constructor(session: Session, output: Output) {
+    this.#output = output;
     this.#session = session;
   }
 
@@ -122,7 +124,7 @@ export class JsonView implements View {
     if (this.#files.length > 0) this.#document['files'] = this.#files;
     if (this.#notes.length > 0) this.#document['notes'] = this.#notes;
     if (this.#differing.length > 0) this.#document['differing'] = this.#differing;
-    const moved = this.#movesSlots || operation === 'rebalance' ? { slots, keys } : {};
+    const moved = this.#movesSlots || this.#output.countsMoves ? { slots, keys } : {};
     const document = { ok, operation, outcome, ...moved, tookMs, ...this.#document, ...this.reports };
     this.#session.write(`${JSON.stringify(document, undefined, 2)}\n`);
   }

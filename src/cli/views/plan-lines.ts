@@ -3,7 +3,7 @@
 import type { Finished } from '../../execute/events.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
-import { capital } from './terminal/text.ts';
+import { capital, counted } from './terminal/text.ts';
 
 /** Lists all steps, for --dry-run and for plans from files. */
 export function stepLines(plan: Plan): string[] {
@@ -18,4 +18,8 @@ export function startLines(step: Step, { paint }: Pick<Session, 'paint'>): strin
 /** Last line of a successful operation. */
 export function closing(line: string): (event: Finished, session: Session) => string[] {
   return ({ outcome, ok }, { paint }) => (outcome === 'done' && ok ? [paint('green', `[OK] ${line}`)] : []);
+}
+
+export function movedText({ slots, keys }: Finished): string {
+  return `${counted(slots, 'slot')} with ${counted(keys, 'key')}`;
 }

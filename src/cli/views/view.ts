@@ -1,7 +1,8 @@
 /** Views show the events of an operation. They never change its course. */
+
 import type { TribEvent } from '../../execute/events.ts';
-import type { PlanOperation } from '../../plan/plan.ts';
 import type { Session } from '../session.ts';
+import type { Output } from './output.ts';
 
 export interface View {
   /** Fields of the JSON document that are printed after a failure too. */
@@ -11,20 +12,19 @@ export interface View {
   pause(): void;
 }
 
-/** The operation that was requested. Views format events depending on it. */
-export type Operation = 'check' | 'diff' | 'apply' | 'call' | 'up' | 'backup' | PlanOperation | 'wait';
-
 /** Creates the view for the output mode. Loads the code for terminals only if needed. */
-export async function viewFor(session: Session, operation: Operation): Promise<View> {
+export async function viewFor(session: Session, output: Output): Promise<View> {
   switch (session.mode) {
     case 'json':
-      return new (await import('./json-view.ts')).JsonView(session);
-    case 'events':
-      return new (await import('./events-view.ts')).EventsView(session);
+      return new (await import('./json-view.ts')).JsonView(session, output);
+    case 'events': {
+      const { eventLine } = await import('./data.ts');
+      return { show: (event) => session.write(`${eventLine(event)}\n`), pause() {} };
+    }
     case 'human': {
       return session.isTerminal
-        ? new (await import('./terminal/terminal-view.ts')).TerminalView(session, operation)
-        : new (await import('./human-view.ts')).HumanView(session, operation);
+        ? new (await import('./terminal/terminal-view.ts')).TerminalView(session, output)
+        : new (await import('./human-view.ts')).HumanView(session, output);
     }
   }
 }

@@ -8,6 +8,7 @@ import { findMaster } from '../../cluster/find-node.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, takeEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
 import { addNode } from './run.ts';
 
 export interface AddNodeFlags extends ChangeFlags {
@@ -32,7 +33,7 @@ export async function runAddNode(
   await runChange(
     session,
     // Never asks, as redis-cli: existing data is not touched.
-    { operation: 'add-node', flags: { ...flags, yes: true }, question: 'Do you want to add this node?' },
+    { output, flags: { ...flags, yes: true }, question: 'Do you want to add this node?' },
     (options) =>
       addNode({
         ...options,

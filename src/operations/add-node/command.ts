@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, planFlags } from '../../cli/flags.ts';
 
 export class AddNode extends TribCommand {
+  static override group = { name: 'nodes', position: 2 } as const;
   static override summary = 'Add an empty node to a cluster.';
   static override description =
     'The node joins as a master without slots, or with --replica as a replica. It must be empty and not part of a cluster. A new master gets the function libraries of the cluster.\n\nReturns when all nodes know the new node and its role, so you can add its replica and give it slots at once, with trib rebalance --use-empty-masters. A node that was just removed can be added again without waiting.';

@@ -9,6 +9,7 @@ import { sourceFlags } from '../../cli/source-flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { type ApplyFlags, runApplyTopology } from '../topology/cli.ts';
+import { outputOf } from './lines.ts';
 import { apply } from './run.ts';
 
 export async function runApply(
@@ -33,7 +34,7 @@ export async function runApply(
   const plan = parsePlan(text);
   const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
   refuseFlags(flags.given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
-  await carryOn({ file, plan }, flags, await openSession([]));
+  await applyPlan({ file, plan }, flags, await openSession([]));
 }
 
 /** `why` contains FLAG as a placeholder for the name. Throws a TribError ("usage"). */
@@ -48,14 +49,14 @@ function isPlan(text: string): boolean {
 }
 
 /** Runs the unfinished steps of a plan. */
-export async function carryOn(
+export async function applyPlan(
   { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
   flags: ChangeFlags,
   session: Session,
 ): Promise<void> {
   await runChange(
     session,
-    { operation: 'apply', planOrigin: file, flags, question: 'Do you want to run this plan?' },
+    { output: await outputOf(plan), planOrigin: file, flags, question: 'Do you want to run this plan?' },
     (options) => apply({ ...options, plan }),
   );
 }

@@ -4,6 +4,7 @@ import { play } from '../../cli/play.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
+import { output } from './lines.ts';
 import { backup } from './run.ts';
 
 export interface BackupFlags {
@@ -22,5 +23,5 @@ export async function runBackup(
       hint: 'Usage: trib backup HOST:PORT DIR',
     });
   const session = await openSession(seeds);
-  await play(session, { operation: 'backup' }, (options) => backup({ ...options, seeds, dir, partial }));
+  await play(session, { output }, (options) => backup({ ...options, seeds, dir, partial }));
 }

@@ -3,6 +3,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 
 export class Backup extends TribCommand {
+  static override group = { name: 'data', position: 2 } as const;
   static override summary = 'Back up a cluster: one RDB file for each shard.';
   static override description =
     'Saves all shards at the same time, each from a replica that is in sync, or from the master if there is none. DIR must be new or empty. Every file is verified while it is written. backup.json is written last and marks a complete backup; after a failure nothing is left in DIR.\n\nA cluster with uncovered or open slots is refused. Atomic slot migrations may run as long as no slot changes its owner.\n\n"trib restore" restores the backup into a cluster of any number of shards.';

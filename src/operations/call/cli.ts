@@ -39,7 +39,7 @@ export async function runCall(
       : flags.sentinels
         ? 'sentinels'
         : 'all';
-  await play(session, { operation: 'call' }, (options) =>
+  await play(session, { output: {} }, (options) =>
     call({
       ...options,
       seeds,

@@ -5,6 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { exitCodes } from '../../core/errors.ts';
 
 export class Check extends TribCommand {
+  static override group = { name: 'inspect', position: 1 } as const;
   static override summary = 'Find problems in a cluster and the commands that fix them.';
   static override description =
     'Queries every node. Reports unreachable nodes, open and uncovered slots, disagreement between nodes, lagging replicas and more. In an outage, follow the remedies from the top: they secure the best copy of the data first. Further addresses name nodes that the cluster no longer knows. Exits 1 if there is an error or a slot is open.\n\nA healthy cluster may still refuse writes, for instance because of maxmemory, min-replicas-to-write or a failed snapshot. "trib call HOST:PORT --masters info errorstats" counts the errors that each master has returned.';
@@ -27,8 +28,9 @@ export class Check extends TribCommand {
     const seeds = seedsOf(this.wordsOf(raw));
     const session = await this.session(flags, seeds);
     const [{ play }, { check }] = await Promise.all([import('../../cli/play.ts'), import('./run.ts')]);
+    const { output } = await import('./lines.ts');
     let isDenied = false;
-    await play(session, { operation: 'check' }, async function* (options) {
+    await play(session, { output }, async function* (options) {
       for await (const event of check({ ...options, seeds, searchOwners: flags['search-multiple-owners'] })) {
         if (event.type === 'checked')
           isDenied = event.topology.nodes.some(({ refusal }) => refusal === 'denied');

@@ -4,6 +4,8 @@
  */
 
 import type { Session } from '../../cli/session.ts';
+import { remedyLines } from '../../cli/views/check-lines.ts';
+import type { Output } from '../../cli/views/output.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
@@ -11,10 +13,13 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 
 const mostLines = 50;
 
-/** Lines of a check besides its findings. */
-export function checkEvent(event: TribEvent, session: Session): string[] {
-  return event.type === 'slots-examined' ? slotReportLines(event, session) : [];
-}
+export const output: Output = {
+  findings: 'result',
+  pipe: {
+    event: (event, session) => (event.type === 'slots-examined' ? slotReportLines(event, session) : []),
+    finished: (_, session, { findings }) => remedyLines(findings, session),
+  },
+};
 
 export function slotReportLines(
   { slots, searched }: TribEvent & { type: 'slots-examined' },

@@ -6,6 +6,7 @@ import type { OpenSession } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { isTopologyFile, runCreateFrom } from '../topology/cli.ts';
+import { output } from './lines.ts';
 import { create } from './run.ts';
 
 export interface CreateFlags extends ChangeFlags {
@@ -39,7 +40,7 @@ export async function runCreate(
   const question = 'Can I set the above configuration?';
   await runChange(
     session,
-    { operation: 'create', asker, flags, question, questionOnPipe: `${question} (type 'yes' to accept): ` },
+    { output, asker, flags, question, questionOnPipe: `${question} (type 'yes' to accept): ` },
     (options) =>
       create({
         ...options,

@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { planFlags, wholeNumber } from '../../cli/flags.ts';
 
 export class Create extends TribCommand {
+  static override group = { name: 'nodes', position: 1 } as const;
   static override summary = 'Create a cluster from empty nodes.';
   static override description =
     'Divides the 16384 slots among the masters and assigns each replica to a master, on another host if possible. Nodes must be empty and not part of a cluster.\n\nReturns when the cluster accepts writes: within a second if every master has a replica, otherwise after the node timeout of the masters, at most 5 s.\n\nWith a topology file (docs/topology-file.md) instead of addresses, nodes get the roles, weights and zones in the file. If the nodes already form that cluster, nothing is changed.';

@@ -1,12 +1,32 @@
-/** Lines about creating a cluster, in the words of redis-cli. */
+/** Output of `trib create`; pipes get redis-cli's lines. */
 
 import type { Session } from '../../cli/session.ts';
 import { bracketed } from '../../cli/views/node-lines.ts';
+import type { Output, Preview } from '../../cli/views/output.ts';
+import { counted, shortRanges } from '../../cli/views/terminal/text.ts';
 import { countSlots, type Topology } from '../../cluster/topology.ts';
-import type { AssignSlots, Plan, Replicate, Step } from '../../plan/plan.ts';
+import {
+  type AssignSlots,
+  type CreatePlan,
+  nameOfRef,
+  type Plan,
+  type Replicate,
+  type Step,
+} from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
-export const createLines = { planned, stepStarted };
+const notServingYet =
+  'The new masters will accept clients after their node timeout, at most 5 s. To wait for that, use --wait.';
+
+export const output: Output<CreatePlan> = {
+  pipe: {
+    planned,
+    stepStarted,
+    finished: (_event, _session, { findings }) =>
+      findings.some(({ kind }) => kind === 'not-serving') ? [notServingYet] : [],
+  },
+  terminal: { preview, ending: () => 'Created the cluster in', showsRemaining: true },
+};
 
 function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
   const assigned = plan.steps.filter((step) => step.kind === 'assign-slots');
@@ -53,7 +73,7 @@ function plannedNodeLines(
   return [`S: ${id} ${formatAddress(replica.node.address)}`, `   replicates ${replica.master.id}`];
 }
 
-function stepStarted({ kind }: Step, first: boolean, { paint }: Session): string[] {
+export function stepStarted({ kind }: Step, first: boolean, { paint }: Session): string[] {
   if (!first) return [];
   switch (kind) {
     case 'set-config-epoch':
@@ -70,4 +90,33 @@ function stepStarted({ kind }: Step, first: boolean, { paint }: Session): string
     default:
       return [];
   }
+}
+
+export function preview(plan: CreatePlan): Preview {
+  const assigned = plan.steps.filter((step) => step.kind === 'assign-slots');
+  const following = plan.steps.filter((step) => step.kind === 'replicate');
+  const rows = assigned.flatMap(({ node, slots }) => {
+    const replicas = following
+      .filter(({ master }) => master.id === node.id)
+      .map((step) => nameOfRef(step.node));
+    const master = [nameOfRef(node), String(countSlots(slots)), shortRanges(slots, 2)];
+    // One row for each replica.
+    return [[...master, replicas[0] ?? ''], ...replicas.slice(1).map((name) => ['', '', '', name])];
+  });
+  const cellsAt = (column: number): string[] => rows.map((row) => row[column] ?? '');
+  const replicas = following.length === 0 ? '' : ` and ${counted(following.length, 'replica')}`;
+  const where =
+    plan.antiAffinity === 'replica-with-master'
+      ? 'Some replicas are on the same host as their master. If the host fails, both are lost.'
+      : 'Some replicas of one master are on the same host.';
+  return {
+    heading: `Create a cluster of ${counted(assigned.length, 'master')}${replicas}`,
+    table: [
+      { head: 'master', cells: cellsAt(0) },
+      { head: 'slots', cells: cellsAt(1), align: 'right' },
+      { head: '', cells: cellsAt(2) },
+      { head: 'replicas', cells: cellsAt(3) },
+    ],
+    warnings: plan.antiAffinity === 'perfect' ? [] : [where],
+  };
 }

@@ -6,6 +6,7 @@ import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { findNode } from '../../cluster/find-node.ts';
+import { output } from './lines.ts';
 import { delNode } from './run.ts';
 
 export interface DelNodeFlags extends ChangeFlags, MoveFlags {
@@ -21,7 +22,7 @@ export async function runDelNode(
   const node = onlyWord(rest, 'Missing NODE, the node to remove.', 'del-node HOST:PORT NODE [--drain]');
   await runChange(
     await openSession(seeds),
-    { operation: 'del-node', flags, question: 'Do you want to remove this node?' },
+    { output, flags, question: 'Do you want to remove this node?' },
     (options) =>
       delNode({
         ...options,

@@ -1,35 +1,62 @@
-/** Lines of `trib del-node`, in the words of redis-cli. Source: redis-cli.c clusterManagerCommandDeleteNode. */
+/** Output of `trib del-node`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandDeleteNode. */
 
-import type { Session } from '../../cli/session.ts';
-import { closing, startLines } from '../../cli/views/plan-lines.ts';
-import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { closing, movedText, startLines } from '../../cli/views/plan-lines.ts';
+import { nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
+import { describeStep, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { nameOfRef } from '../../steps/step-kind.ts';
 
 /** Steps that affect other nodes than the removed one. */
 const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate'];
 
-export const delNodeLines = {
-  planned(plan: Plan, { seed }: { readonly seed: Plan['seed'] }, { paint }: Session): string[] {
-    const leaving = plan.steps.find((step) => step.kind === 'forget');
-    const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
-    return [
-      paint('bold', `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`),
-      ...others.map((step) => `    ${describeStep(step)}`),
-    ];
+export const output: Output = {
+  pipe: {
+    planned(plan, { seed }, { paint }) {
+      const leaving = plan.steps.find((step) => step.kind === 'forget');
+      const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
+      return [
+        paint('bold', `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`),
+        ...others.map((step) => `    ${describeStep(step)}`),
+      ];
+    },
+    stepStarted(step, _, session) {
+      const { paint } = session;
+      switch (step.kind) {
+        case 'replicate':
+          return [paint('bold', `>>> ${nameOfRef(step.node)} as replica of ${nameOfRef(step.master)}`)];
+        case 'forget':
+          return [paint('bold', '>>> Sending CLUSTER FORGET messages to the cluster...')];
+        case 'reset':
+          return [paint('bold', '>>> Sending CLUSTER RESET SOFT to the deleted node.')];
+        default:
+          return startLines(step, session);
+      }
+    },
+    finished: closing('The node has left the cluster.'),
   },
-  stepStarted(step: Step, _: boolean, session: Session): string[] {
-    const { paint } = session;
-    switch (step.kind) {
-      case 'replicate':
-        return [paint('bold', `>>> ${nameOfRef(step.node)} as replica of ${nameOfRef(step.master)}`)];
-      case 'forget':
-        return [paint('bold', '>>> Sending CLUSTER FORGET messages to the cluster...')];
-      case 'reset':
-        return [paint('bold', '>>> Sending CLUSTER RESET SOFT to the deleted node.')];
-      default:
-        return startLines(step, session);
-    }
+  terminal: {
+    preview: ({ steps }, topology) => ({
+      heading: `Remove ${steps.find((step) => step.kind === 'forget')?.name ?? 'a node'} from the cluster`,
+      steps: 'if-several',
+      warnings: risksOf(steps, topology),
+    }),
+    ending: (event) => `Removed the node${event.slots > 0 ? `, after moving ${movedText(event)}` : ''} in`,
   },
-  finished: closing('The node has left the cluster.'),
 };
+
+/** What the operator should know before a node is removed. */
+function risksOf(steps: readonly Step[], topology: Topology): string[] {
+  const node = nodeById(topology, steps.find((step) => step.kind === 'forget')?.id ?? '');
+  if (node === undefined) return [];
+  const master = nodeById(topology, node.masterId ?? '');
+  const isLast = master !== undefined && replicasOf(topology, master.id).length === 1;
+  return [
+    ...(isLast ? [`This is the only replica of ${nameOfNode(master)}.`] : []),
+    ...(node.view === undefined
+      ? [
+          `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
+        ]
+      : []),
+  ];
+}

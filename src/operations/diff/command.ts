@@ -2,6 +2,7 @@
 import { TribCommand } from '../../cli/base-command.ts';
 
 export class Diff extends TribCommand {
+  static override group = { name: 'inspect', position: 7 } as const;
   static override summary = 'Compare a topology file with the cluster.';
   static override description =
     'Queries the nodes in the file and all nodes that they know. Exits 1 if there are differences. "trib apply FILE" changes the cluster to match the file. "-" reads the file from standard input.';

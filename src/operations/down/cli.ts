@@ -1,10 +1,10 @@
 /** Runs `trib down`. */
 import { resolve } from 'node:path';
 import type { Session } from '../../cli/session.ts';
-import { downText } from '../../cli/views/local-lines.ts';
 import { systemClock } from '../../core/clock.ts';
 import { down } from '../../local/down.ts';
 import { defaultDir } from '../../local/state.ts';
+import { downText } from '../up/lines.ts';
 
 export async function runDown(session: Session, givenDir: string | undefined, purge: boolean): Promise<void> {
   const dir = givenDir === undefined ? defaultDir() : resolve(givenDir);

@@ -3,6 +3,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { BareCommand, outputFlags } from '../../cli/base-command.ts';
 
 export class Down extends BareCommand {
+  static override group = { name: 'local', position: 2 } as const;
   static override summary = 'Stop a local cluster and delete its files.';
   static override description =
     'Data of a cluster that was started with "trib up --keep" is kept; --purge deletes it.';

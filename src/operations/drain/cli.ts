@@ -6,6 +6,7 @@ import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { findMaster } from '../../cluster/find-node.ts';
+import { output } from './lines.ts';
 import { drain } from './run.ts';
 
 export async function runDrain(
@@ -17,7 +18,7 @@ export async function runDrain(
   const node = onlyWord(rest, 'Missing NODE, the master to drain.', 'drain HOST:PORT NODE');
   await runChange(
     await openSession(seeds),
-    { operation: 'drain', flags, question: 'Do you want to move these slots?' },
+    { output, flags, question: 'Do you want to move these slots?' },
     (options) =>
       drain({
         ...options,

@@ -5,6 +5,7 @@ import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Drain extends TribCommand {
+  static override group = { name: 'slots', position: 3 } as const;
   static override summary = 'Move all slots of a master to the other masters.';
   static override description =
     'Masters with the fewest slots receive slots first, until all have the same number. If that would not fit under the maxmemory of a master, the slots are shared out by free memory. The drained node stays in the cluster as a master without slots. To keep it a master, cluster-allow-replica-migration is set to "no" on it while slots move. Its replicas may switch to the master that receives the last slot; the command reports this.\n\nCtrl-C finishes the slots in progress and prints the command to continue.';

@@ -6,6 +6,7 @@ import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord, refuseMore } from '../../cli/words.ts';
 import { findNode } from '../../cluster/find-node.ts';
 import { TribError } from '../../core/errors.ts';
+import { output } from './lines.ts';
 import { failover } from './run.ts';
 
 export interface FailoverFlags extends ChangeFlags {
@@ -28,7 +29,7 @@ export async function runFailover(
   await runChange(
     await openSession(seeds),
     {
-      operation: 'failover',
+      output,
       flags: { ...flags, yes: true },
       question: 'Do you want to promote this replica?',
     },

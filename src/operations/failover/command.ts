@@ -5,6 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 
 export class Failover extends TribCommand {
+  static override group = { name: 'nodes', position: 5 } as const;
   static override summary = 'Promote a replica to master and wait until it has taken over.';
   static override description =
     'The master hands over to the replica, so no write is lost. Returns when all nodes agree that the replica owns the slots and the old master replicates from it. Exits 6 with the most likely reason if the failover does not complete.';

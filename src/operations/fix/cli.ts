@@ -4,6 +4,7 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
+import { output } from './lines.ts';
 import { fix } from './run.ts';
 
 export interface FixFlags extends ChangeFlags, MoveFlags {
@@ -21,7 +22,7 @@ export async function runFix(
   const seeds = seedsOf(words);
   await runChange(
     await openSession(seeds),
-    { operation: 'fix', flags, question: 'Do you want to apply these repairs?' },
+    { output, flags, question: 'Do you want to apply these repairs?' },
     (options) =>
       fix({
         ...options,

@@ -6,6 +6,7 @@ import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Fix extends TribCommand {
+  static override group = { name: 'repair', position: 1 } as const;
   static override summary = 'Repair slots, replace lost masters by their best copies, and reconnect nodes.';
   static override description =
     'Examines every affected slot and the keys that masters hold for it, shows the repairs and carries them out. A half-moved slot is moved to its target, and clients can reach all its keys meanwhile.\n\nNo key is overwritten, and none is deleted unless another node has it. If two nodes hold different values for a key, the key is listed, its slot stays as it is, and the exit code is 1. With --replace, the value on the node that serves the slot wins.\n\nSlots that another trib, redis-cli, valkey-cli or a server is moving are left alone. While a master with slots is unreachable, the command refuses to run (exit code 5) without --fix-with-unreachable-masters. A master that is loading or busy is never replaced.\n\nIf all nodes were restarted at new addresses, list every new address: nodes are recognised by ID and reconnected. Also list a master that has lost its nodes.conf: it gets its slots back, with its keys.\n\nAfter an interrupted trib command, use trib resume instead: it also moves the slots that were not begun.';

@@ -1,9 +1,12 @@
 /**
- * Lines about a repair, in the words of redis-cli where it prints the same. Source: redis-cli.c clusterManagerFix*.
+ * Output of `trib fix`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerFix*.
  */
 
 import type { Session } from '../../cli/session.ts';
-import { startLines } from '../../cli/views/plan-lines.ts';
+import { remedyLines } from '../../cli/views/check-lines.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { movedText, startLines } from '../../cli/views/plan-lines.ts';
+import { counted, notice } from '../../cli/views/terminal/text.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { keyLines } from '../../execute/keys-differ.ts';
 import type { Step } from '../../plan/plan.ts';
@@ -11,7 +14,29 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { slotReportLines } from '../check/lines.ts';
 
-export const fixLines = { stepStarted, event };
+export const output: Output = {
+  findings: 'repaired',
+  pipe: {
+    stepStarted,
+    event: eventLines,
+    finished: ({ outcome }, session, { findings }) =>
+      outcome === 'done' ? remedyLines(findings, session) : [],
+  },
+  terminal: {
+    preview: () => ({ heading: 'Repair the cluster', steps: 'always' }),
+    ending(event) {
+      const repaired = event.ok ? 'Repaired the cluster' : 'Repaired what was possible';
+      return `${repaired}${event.slots > 0 ? `, moving ${movedText(event)}` : ''} in`;
+    },
+    event(event, session) {
+      if (event.type !== 'keys-differ') return undefined;
+      const { slot, keys, nodes } = event;
+      const text = `Slot ${slot}: ${counted(keys.length, 'key')} ${keys.length === 1 ? 'has' : 'have'} different values on ${nodes.map(formatAddress).join(' and ')}. Nothing was overwritten:`;
+      return [...notice('warning', text, session), ...keys.map((key) => `    ${key}`)];
+    },
+    showsRemaining: true,
+  },
+};
 
 function stepStarted(step: Step, _: boolean, session: Session): string[] {
   if (step.kind === 'take-slots') {
@@ -23,21 +48,21 @@ function stepStarted(step: Step, _: boolean, session: Session): string[] {
   return startLines(step, session);
 }
 
-function event(happened: TribEvent, session: Session): string[] {
+function eventLines(event: TribEvent, session: Session): string[] {
   const { paint } = session;
-  switch (happened.type) {
+  switch (event.type) {
     case 'fixing':
       return [
-        ...[...SlotSet.fromRanges(happened.open)].map((slot) => `>>> Fixing open slot ${slot}`),
-        ...(happened.uncovered.length > 0 ? ['>>> Fixing slots coverage...'] : []),
-        ...[...SlotSet.fromRanges(happened.claimed)].map(
+        ...[...SlotSet.fromRanges(event.open)].map((slot) => `>>> Fixing open slot ${slot}`),
+        ...(event.uncovered.length > 0 ? ['>>> Fixing slots coverage...'] : []),
+        ...[...SlotSet.fromRanges(event.claimed)].map(
           (slot) => `>>> Fixing multiple owners for slot ${slot}...`,
         ),
       ].map((line) => paint('bold', line));
     case 'keys-differ':
-      return differLines(happened).map((line) => paint('red', line));
+      return differLines(event).map((line) => paint('red', line));
     case 'slots-examined':
-      return slotReportLines(happened, session);
+      return slotReportLines(event, session);
     default:
       return [];
   }

@@ -7,6 +7,7 @@ import type { Session } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
 import { importKeys } from './run.ts';
 
 export interface ImportFlags extends ChangeFlags, Omit<MoveFlags, 'engine'> {
@@ -32,15 +33,12 @@ export async function runImport(
     session.write(`${session.paint('bold', line)}\n`);
   }
   const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
-  await runChange(
-    session,
-    { operation: 'import', flags, question: 'Do you want to import these keys?' },
-    (options) =>
-      importKeys({
-        ...options,
-        ...{ seeds, source, moveOptions },
-        fromMaster: flags['from-master'],
-        copy: flags.copy,
-      }),
+  await runChange(session, { output, flags, question: 'Do you want to import these keys?' }, (options) =>
+    importKeys({
+      ...options,
+      ...{ seeds, source, moveOptions },
+      fromMaster: flags['from-master'],
+      copy: flags.copy,
+    }),
   );
 }

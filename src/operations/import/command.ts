@@ -9,6 +9,7 @@ import { sourceFlags } from '../../cli/source-flags.ts';
 const { engine: _, ...importMoveFlags } = moveFlags;
 
 export class Import extends TribCommand {
+  static override group = { name: 'data', position: 1 } as const;
   static override summary = 'Import keys from a server outside the cluster.';
   static override description =
     'Moves keys of all types from the source to the cluster and deletes them on the source; with --copy they stay there. The source must be able to connect to the masters.\n\nExisting keys are not overwritten: identical keys count as imported, conflicting ones are reported, and the exit code is 5. Run the command again to finish an interrupted import.\n\nKeys stay in their database. Databases that the cluster does not have are skipped with a warning: Redis clusters have only database 0, Valkey 9 clusters as many as cluster-databases says.';

@@ -1,15 +1,31 @@
-/** Lines about an import, in the words of redis-cli. Source: redis-cli.c clusterManagerCommandImport. */
+/** Output of `trib import`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandImport. */
 
 import type { Session } from '../../cli/session.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { counted, notice } from '../../cli/views/terminal/text.ts';
 import type { TribEvent } from '../../execute/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { settledText } from '../restore/lines.ts';
 
-export const importLines = { planned: (): string[] => [], stepStarted: (): string[] => [], event };
+export const output: Output = {
+  pipe: { planned: () => [], stepStarted: () => [], event: eventLines },
+  terminal: {
+    preview: () => ({ heading: 'Import keys into the cluster', steps: 'if-several' }),
+    ending: (_event, _steps, settled) => settled && `Imported ${settledText(settled)} in`,
+    event(event, session) {
+      if (event.type !== 'source-counted') return undefined;
+      return event.others.flatMap(({ db, keys }) => {
+        const text = `${counted(keys, 'key')} of database ${db} will not be imported: the cluster does not have that database.`;
+        return notice('warning', text, session);
+      });
+    },
+  },
+};
 
-function event(happened: TribEvent, { paint }: Session): string[] {
-  switch (happened.type) {
+function eventLines(event: TribEvent, { paint }: Session): string[] {
+  switch (event.type) {
     case 'source-counted': {
-      const { databases, others } = happened;
+      const { databases, others } = event;
       // redis-cli prints the line for database 0 even if that is empty.
       const imported = databases.some(({ db }) => db === 0) ? databases : [{ db: 0, keys: 0 }, ...databases];
       return [
@@ -21,11 +37,11 @@ function event(happened: TribEvent, { paint }: Session): string[] {
       ].map((line) => paint('yellow', line));
     }
     case 'keys-written': {
-      const target = formatAddress(happened.target);
-      return (happened.names ?? []).map((name) => `Migrating ${name} to ${target}: OK`);
+      const target = formatAddress(event.target);
+      return (event.names ?? []).map((name) => `Migrating ${name} to ${target}: OK`);
     }
     case 'keys-settled': {
-      const { written, already } = happened;
+      const { written, already } = event;
       const same = already === 0 ? '' : `, ${already} already existed`;
       return [paint('green', `[OK] ${written} keys imported${same}.`)];
     }

@@ -2,6 +2,7 @@
 import { TribCommand } from '../../cli/base-command.ts';
 
 export class Info extends TribCommand {
+  static override group = { name: 'inspect', position: 3 } as const;
   static override summary = 'Show the number of keys, slots and replicas of each master.';
   static override usage = 'info HOST:PORT';
   static override examples = ['<%= config.bin %> info 127.0.0.1:7000'];
@@ -9,7 +10,8 @@ export class Info extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, raw } = await this.parse(Info);
-    const { runLook } = await import('../../cli/look.ts');
-    await runLook('info', this.wordsOf(raw), (endpoints) => this.session(flags, endpoints));
+    const { runLook } = await import('../check/look.ts');
+    const { report } = await import('./lines.ts');
+    await runLook(report, this.wordsOf(raw), (endpoints) => this.session(flags, endpoints));
   }
 }

@@ -2,6 +2,7 @@
 import { Command } from '@oclif/core/command';
 
 export class Node extends Command {
+  static group = { name: 'local', position: 4 } as const;
   static override summary = 'Run a Redis Cluster node.';
   static override description =
     'Takes the arguments of redis-server: an optional redis.conf ("-" reads standard input), then any directive as a flag. bin/trib-node does the same and starts faster.';

@@ -5,6 +5,7 @@ import { wholeNumber } from '../../cli/flags.ts';
 import { longestPauseMs, mostKeysPerSecond } from '../../execute/jobs/messages.ts';
 
 export class Pace extends TribCommand {
+  static override group = { name: 'slots', position: 4 } as const;
   static override summary = 'Show, pause or throttle running slot moves.';
   static override description =
     'Finds every trib that is changing the cluster, on any machine. Without flags it shows these jobs; with flags it changes how fast they move keys.\n\nOn the terminal of the job, keys do the same: p pauses and continues, + and - change the rate, > and < the maximum pause.\n\nAtomic migrations cannot be throttled: --pause only keeps new ones from starting.';
@@ -24,7 +25,7 @@ export class Pace extends TribCommand {
       max: mostKeysPerSecond,
     }),
     'max-pause': wholeNumber({
-      summary: 'Maximum time that one MIGRATE may block its source.',
+      summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
       helpValue: 'MS',
       min: 1,
       max: longestPauseMs,

@@ -8,6 +8,7 @@ import { findNode } from '../../cluster/find-node.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type BalanceUnit, isLoadUnit } from '../../plan/plan.ts';
+import { output } from './lines.ts';
 import type { RebalanceRequest } from './plan.ts';
 import { rebalance } from './run.ts';
 
@@ -37,7 +38,7 @@ export async function runRebalance(
   await runChange(
     session,
     {
-      operation: 'rebalance',
+      output,
       flags: {
         ...flags,
         'dry-run': flags['dry-run'] || flags.simulate,

@@ -9,6 +9,7 @@ import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 const loadThresholdPercent = 10;
 
 export class Rebalance extends TribCommand {
+  static override group = { name: 'slots', position: 2 } as const;
   static override summary = 'Distribute slots, keys, memory or load evenly across masters.';
   static override description =
     'Each master gets a share in proportion to its weight. A master with weight 0 loses all its slots. Nothing moves while all masters are within --threshold of their share.\n\n- slots: every master gets its exact share, as with redis-cli.\n- keys, memory: as little as possible moves to bring all masters within the threshold. Memory is estimated with MEMORY USAGE of up to 16 keys of each slot.\n- cpu, network: the load of each slot is measured first, and the hottest slots move. This needs Valkey 8.0, Redis 8.2 or bundled nodes, with the counters of cluster-slot-stats-enabled turned on.\n\nThe command first waits until all nodes know each other, so masters that were just added are included. It asks for confirmation only on a terminal, because redis-cli never does.';

@@ -1,20 +1,35 @@
 /**
- * Lines about a rebalance, in the words of redis-cli: one line for each pair of masters, and a # for each slot. Pairs
+ * Output of `trib rebalance`; pipes get redis-cli's lines: one line for each pair of masters, and a # for each slot. Pairs
  * move in parallel but are shown one after another.
  */
 
 import type { Session } from '../../cli/session.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
+import type { Output, Preview } from '../../cli/views/output.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
+import { counted } from '../../cli/views/terminal/text.ts';
 import { countSlots, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { byteCount } from '../../core/byte-count.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import type { MoveSlots, Plan, PlannedShare, RebalancePlan } from '../../plan/plan.ts';
+import {
+  type MoveSlots,
+  nameOfRef,
+  type Plan,
+  type PlannedShare,
+  type RebalancePlan,
+} from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 
-export const rebalanceLines = {
-  planned,
-  stepStarted: (): string[] => [],
-  progress: (): ((event: TribEvent) => string) => new RebalanceProgress().textOf,
-  checksQuietly: true,
+export const output: Output<RebalancePlan> = {
+  countsMoves: true,
+  pipe: {
+    planned,
+    stepStarted: () => [],
+    progress: () => new RebalanceProgress().textOf,
+    checksQuietly: true,
+  },
+  terminal: { preview, ending: (event) => `Moved ${movedText(event)} in` },
 };
 
 function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
@@ -143,4 +158,52 @@ class RebalanceProgress {
     const lines = hidden.map((pair) => `${headLine(pair.move)}\n${'#'.repeat(slotsOf(pair))}\n`);
     return `${this.#begun ? '\n' : ''}${lines.join('')}`;
   }
+}
+
+function preview(plan: RebalancePlan, topology: Topology): Preview {
+  const { by, shares, thresholdPercent } = plan;
+  const notes = [
+    ...shares
+      .filter(({ isOff }) => isOff)
+      .map(
+        ({ node }) =>
+          `${nameOfRef(node)} stays outside the threshold of ${thresholdPercent}%: a slot cannot be divided.`,
+      ),
+    ...leftOut(plan, topology),
+  ];
+  const count = countMovedSlots(plan);
+  if (count === 0) {
+    const off = shares.some(({ isOff }) => isOff);
+    const heading = off
+      ? 'No move would bring the masters closer to their share'
+      : `Nothing to rebalance: all masters are within ${thresholdPercent}% of their share`;
+    return { heading, notes };
+  }
+  const size = (value: number): string => (by === 'memory' ? byteCount(value) : String(Math.round(value)));
+  const change = ({ before, after }: PlannedShare): string => {
+    const difference = after - before;
+    if (Math.round(difference) === 0) return '';
+    return `${difference > 0 ? '+' : '-'}${size(Math.abs(difference))}`;
+  };
+  const weighted = shares.some(({ weight }) => weight !== 1);
+  return {
+    heading: `Rebalance ${counted(shares.length, 'master')} by ${by}: ${counted(count, 'slot')} to move`,
+    table: [
+      { head: 'master', cells: shares.map(({ node }) => nameOfRef(node)) },
+      {
+        head: 'weight',
+        cells: shares.map(({ weight }) => (weighted ? String(weight) : '')),
+        align: 'right',
+      },
+      { head: 'now', cells: shares.map(({ before }) => size(before)), align: 'right' },
+      { head: 'then', cells: shares.map(({ after }) => size(after)), align: 'right' },
+      {
+        head: '',
+        cells: shares.map(change),
+        align: 'right',
+        colour: (cell) => (cell.startsWith('+') ? 'green' : 'yellow'),
+      },
+    ],
+    notes,
+  };
 }

@@ -7,6 +7,7 @@ import { refuseMore } from '../../cli/words.ts';
 import { findNode } from '../../cluster/find-node.ts';
 import { TribError } from '../../core/errors.ts';
 import { takeEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
 import { replaceNode } from './run.ts';
 
 const usage = 'replace-node HOST:PORT OLD_NODE NEW_HOST:PORT';
@@ -27,7 +28,7 @@ export async function runReplaceNode(
   refuseMore(more, usage);
   await runChange(
     await openSession([...seeds, newNode]),
-    { operation: 'replace-node', flags, question: 'Do you want to replace this node?' },
+    { output, flags, question: 'Do you want to replace this node?' },
     (options) =>
       replaceNode({
         ...options,

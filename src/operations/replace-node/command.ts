@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 
 export class ReplaceNode extends TribCommand {
+  static override group = { name: 'nodes', position: 4 } as const;
   static override summary = 'Replace a node with a new, empty node.';
   static override description =
     'The new node first becomes a replica and receives all data. For a replica, that completes the replacement. For a master, the new node then takes over, and the other replicas follow it. Finally the other nodes forget the old node, and it is reset. Its process keeps running, and you can stop it.\n\nTo take a host out of service, replace its nodes one after the other: every master keeps its replicas meanwhile.';

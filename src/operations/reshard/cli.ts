@@ -12,6 +12,7 @@ import { findMaster } from '../../cluster/find-node.ts';
 import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
 import { reshard } from './run.ts';
 
@@ -32,7 +33,7 @@ export async function runReshard(
   await runChange(
     session,
     {
-      operation: 'reshard',
+      output,
       asker,
       flags,
       question: 'Do you want to proceed with the proposed reshard plan?',

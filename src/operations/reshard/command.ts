@@ -6,6 +6,7 @@ import { guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 
 export class Reshard extends TribCommand {
+  static override group = { name: 'slots', position: 1 } as const;
   static override summary = 'Move slots and their keys to another master while clients use them.';
   static override description =
     'Each source gives slots in proportion to how many it has, lowest slots first. A node is given as its ID, an ID prefix or host:port.\n\nOn a terminal the command asks for missing values; from a pipe it reads them line by line. Ctrl-C finishes the slots in progress and prints the command to continue. If a crash left a slot open, run the same command again: it finishes that slot first.';

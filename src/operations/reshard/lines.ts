@@ -1,12 +1,18 @@
-/** Lines about a reshard, in the words of redis-cli. */
+/** Output of `trib reshard`; pipes get redis-cli's lines. */
 
 import { nodeLines } from '../../cli/views/node-lines.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
-import type { MoveSlots, Plan } from '../../plan/plan.ts';
+import type { Output, Preview } from '../../cli/views/output.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
+import { counted, shortRanges } from '../../cli/views/terminal/text.ts';
+import { countSlots, nodeById, type Topology } from '../../cluster/topology.ts';
+import { type MoveSlots, nameOfRef, type Plan, type ReshardPlan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
-export const reshardLines = { planned, stepStarted: (): string[] => [] };
+export const output: Output<ReshardPlan> = {
+  pipe: { planned, stepStarted: () => [] },
+  terminal: { preview, ending: (event) => `Moved ${movedText(event)} in` },
+};
 
 /** Includes a line for each slot. */
 function planned(plan: Plan, topology: Topology): string[] {
@@ -33,4 +39,19 @@ function planned(plan: Plan, topology: Topology): string[] {
 
 function slotLines({ source, slots }: MoveSlots): string[] {
   return [...SlotSet.fromRanges(slots)].map((slot) => `    Moving slot ${slot} from ${source.id}`);
+}
+
+function preview(plan: ReshardPlan): Preview {
+  const moves = plan.steps.filter((step) => step.kind === 'move-slots');
+  const count = countMovedSlots(plan);
+  const fewer = `The sources can give only ${counted(count, 'slot')} in proportion, not ${plan.slots}.`;
+  return {
+    heading: `Move ${counted(count, 'slot')}${moves[0] ? ` to ${nameOfRef(moves[0].target)}` : ''}`,
+    table: [
+      { head: 'from', cells: moves.map(({ source }) => nameOfRef(source)) },
+      { head: 'slots', cells: moves.map(({ slots }) => String(countSlots(slots))), align: 'right' },
+      { head: '', cells: moves.map(({ slots }) => shortRanges(slots, 4)) },
+    ],
+    warnings: count === plan.slots ? [] : [fewer],
+  };
 }

@@ -5,6 +5,7 @@ import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Endpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
 import { restore } from './run.ts';
 
 export interface RestoreFlags extends ChangeFlags {
@@ -27,10 +28,8 @@ export async function runRestore(
   const seeds = clusterIn(nodes);
   const session = await openSession(seeds);
   const request = { dir, replace: flags.replace, onlyDb0: flags['only-db0'], functions: flags.functions };
-  await runChange(
-    session,
-    { operation: 'restore', flags, question: 'Do you want to restore these keys?' },
-    (options) => restore({ ...options, ...request, seeds }),
+  await runChange(session, { output, flags, question: 'Do you want to restore these keys?' }, (options) =>
+    restore({ ...options, ...request, seeds }),
   );
 }
 

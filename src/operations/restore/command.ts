@@ -5,6 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 
 export class Restore extends TribCommand {
+  static override group = { name: 'data', position: 3 } as const;
   static override summary = 'Restore a backup or other RDB files into a cluster of any number of shards.';
   static override description =
     'Reads RDB files of Redis up to 8.8 and Valkey up to 9.1, whatever the version of the cluster. If DIR has no backup.json, its *.rdb files are restored. An append only file with writes after its snapshot is refused, with the commands that convert it. All files are verified before the first key is written, and keys that the cluster cannot hold are reported with the reason.\n\nEach key goes to the master of its slot, with its database and time to live. Clients can use the cluster meanwhile.\n\nExisting keys are not overwritten: identical keys are skipped, conflicting ones reported, and the exit code is 5. Keys that the backup does not contain stay. Run the command again to finish an interrupted restore.';

@@ -1,15 +1,24 @@
-/** Lines about a restore. */
+/** Output of `trib restore`. */
+
 import { basename } from 'node:path';
 import type { Session } from '../../cli/session.ts';
+import type { Output, Settled } from '../../cli/views/output.ts';
+import { counted } from '../../cli/views/terminal/text.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { TribEvent } from '../../execute/events.ts';
 
-export const restoreLines = { event };
+export const output: Output = {
+  pipe: { event: eventLines },
+  terminal: {
+    preview: () => ({ heading: 'Restore a backup into the cluster', steps: 'if-several' }),
+    ending: (_event, _steps, settled) => settled && `Restored ${settledText(settled)} in`,
+  },
+};
 
-function event(happened: TribEvent, { paint }: Session): string[] {
-  switch (happened.type) {
+function eventLines(event: TribEvent, { paint }: Session): string[] {
+  switch (event.type) {
     case 'file-verified': {
-      const { file, bytes, keys, otherKeys, functions } = happened;
+      const { file, bytes, keys, otherKeys, functions } = event;
       const parts = [
         `${keys} keys`,
         ...(otherKeys > 0 ? [`${otherKeys} in other databases than 0`] : []),
@@ -18,16 +27,23 @@ function event(happened: TribEvent, { paint }: Session): string[] {
       ];
       return [`${paint('green', '[OK]')} ${basename(file)} is valid: ${parts.join(', ')}`];
     }
-    case 'keys-settled': {
-      const { written, already, expired } = happened;
-      const parts = [
-        `${written} keys restored`,
-        ...(already > 0 ? [`${already} already existed`] : []),
-        ...(expired > 0 ? [`${expired} expired`] : []),
+    case 'keys-settled':
+      return [
+        paint('green', `[OK] ${[`${event.written} keys restored`, ...skippedKeys(event)].join(', ')}.`),
       ];
-      return [paint('green', `[OK] ${parts.join(', ')}.`)];
-    }
     default:
       return [];
   }
+}
+
+export function settledText(settled: Settled): string {
+  const skipped = skippedKeys(settled).join(', ');
+  return `${counted(settled.written, 'key')}${skipped && ` (${skipped})`}`;
+}
+
+function skippedKeys({ already, expired }: Settled): string[] {
+  return [
+    ...(already > 0 ? [`${already} already existed`] : []),
+    ...(expired > 0 ? [`${expired} expired`] : []),
+  ];
 }

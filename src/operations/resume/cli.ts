@@ -18,7 +18,7 @@ import { roughly } from '../../execute/jobs/job-text.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
-import { carryOn } from '../apply/cli.ts';
+import { applyPlan } from '../apply/cli.ts';
 import { look } from '../check/run.ts';
 
 /** Older plans need confirmation: the operator may have abandoned them. */
@@ -62,7 +62,7 @@ export async function runResume(
   const isAsked = !(flags.yes || approvesAll(process.env));
   if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
   if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
-  await carryOn(chosen, flags, session);
+  await applyPlan(chosen, flags, session);
 }
 
 /** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */

@@ -6,6 +6,7 @@ import { changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
 export class Resume extends TribCommand {
+  static override group = { name: 'repair', position: 2 } as const;
   static override summary = 'Finish an interrupted operation.';
   static override description =
     'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';

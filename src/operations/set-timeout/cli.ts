@@ -5,6 +5,7 @@ import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
+import { output } from './lines.ts';
 import { shortestNodeTimeoutMs } from './plan.ts';
 import { setTimeoutOfNodes } from './run.ts';
 
@@ -23,7 +24,7 @@ export async function runSetTimeout(
   await runChange(
     await openSession(seeds),
     {
-      operation: 'set-timeout',
+      output,
       flags: { ...flags, yes: true },
       question: 'Do you want to set this timeout?',
     },

@@ -1,25 +1,34 @@
-/** Lines of `trib set-timeout`, in the words of redis-cli. Source: redis-cli.c clusterManagerCommandSetTimeout. */
+/** Output of `trib set-timeout`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandSetTimeout. */
 
-import type { Session } from '../../cli/session.ts';
-import type { ReplyCounts } from '../../cli/views/reply-lines.ts';
-import type { Finished, TribEvent } from '../../execute/events.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { counted } from '../../cli/views/terminal/text.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
-export const setTimeoutLines = {
-  planned: (_plan: Plan, _topology: unknown, { paint }: Session): string[] => [
-    paint('bold', '>>> Reconfiguring node timeout in every cluster node...'),
-  ],
-  stepStarted: (): string[] => [],
-  replied({ node, ok, reply }: TribEvent & { type: 'replied' }, { paint }: Session): string[] {
-    const name = formatAddress(node);
-    return [
-      ok
-        ? paint('yellow', `*** New timeout set for ${name}`)
-        : paint('red', `ERR setting node-timeout for ${name}: ${reply}`),
-    ];
+export const output: Output = {
+  pipe: {
+    planned: (_plan, _topology, { paint }) => [
+      paint('bold', '>>> Reconfiguring node timeout in every cluster node...'),
+    ],
+    stepStarted: () => [],
+    replied({ node, ok, reply }, { paint }) {
+      const name = formatAddress(node);
+      return [
+        ok
+          ? paint('yellow', `*** New timeout set for ${name}`)
+          : paint('red', `ERR setting node-timeout for ${name}: ${reply}`),
+      ];
+    },
+    finished({ outcome }, { paint }, { replies: { ok, failed } }) {
+      return outcome === 'done' ? [paint('bold', `>>> New node timeout set. ${ok} OK, ${failed} ERR.`)] : [];
+    },
   },
-  finished({ outcome }: Finished, { paint }: Session, { ok, failed }: ReplyCounts): string[] {
-    return outcome === 'done' ? [paint('bold', `>>> New node timeout set. ${ok} OK, ${failed} ERR.`)] : [];
+  terminal: {
+    preview({ steps }) {
+      const to = steps[0]?.kind === 'set-node-timeout' ? ` to ${steps[0].timeoutMs} ms` : '';
+      return { heading: `Set the node timeout of ${counted(steps.length, 'node')}${to}` };
+    },
+    ending: (_, steps) => `Set the node timeout of ${counted(steps.length, 'node')} in`,
+    // The last line reports success for all nodes.
+    event: (event) => (event.type === 'replied' && event.ok ? [] : undefined),
   },
 };

@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { decimalNumber } from '../../cli/flags.ts';
 
 export class Slots extends TribCommand {
+  static override group = { name: 'inspect', position: 5 } as const;
   static override summary = 'Show a map of the slots: owners, uncovered and open slots, load.';
   static override description =
     'With --heat, measures the load of each slot (CLUSTER SLOT-STATS). This needs Valkey 8.0, Redis 8.2 or bundled nodes, with the counters of cluster-slot-stats-enabled turned on.';
@@ -32,7 +33,8 @@ export class Slots extends TribCommand {
       await runHeat(words, flags.measure ?? 5, (endpoints) => this.session(flags, endpoints));
       return;
     }
-    const { runLook } = await import('../../cli/look.ts');
-    await runLook('slots', words, (endpoints) => this.session(flags, endpoints));
+    const { runLook } = await import('../check/look.ts');
+    const { report } = await import('./lines.ts');
+    await runLook(report, words, (endpoints) => this.session(flags, endpoints));
   }
 }

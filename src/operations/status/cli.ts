@@ -1,10 +1,10 @@
 /** Runs `trib status`. */
 import { resolve } from 'node:path';
 import type { Session } from '../../cli/session.ts';
-import { statusData, statusText } from '../../cli/views/local-lines.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { defaultDir } from '../../local/state.ts';
 import { status } from '../../local/status.ts';
+import { statusData, statusText } from '../up/lines.ts';
 
 export async function runStatus(session: Session, givenDir: string | undefined): Promise<void> {
   const dir = givenDir === undefined ? defaultDir() : resolve(givenDir);

@@ -3,6 +3,7 @@ import { string } from '@oclif/core/flags';
 import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
 
 export class Status extends BareCommand {
+  static override group = { name: 'local', position: 3 } as const;
   static override summary = 'Show the processes, nodes and problems of a local cluster.';
   static override description =
     'Exits 0 if all processes run and the cluster has no errors, otherwise 1. The TLS certificates are found automatically; a password must be given again.';

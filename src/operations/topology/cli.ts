@@ -1,4 +1,5 @@
 /** Runs `trib create`, `trib diff` and `trib apply` with a topology file. */
+
 import { existsSync } from 'node:fs';
 import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
@@ -8,6 +9,7 @@ import type { OpenSession } from '../../cli/session.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { TribError } from '../../core/errors.ts';
 import { parseTopologyFile } from './file.ts';
+import { createOutput, diffOutput, output } from './lines.ts';
 import { applyLayout, createFrom, diff } from './run.ts';
 
 /** True if the argument is a topology file instead of addresses. No address ends in .yaml or .yml. */
@@ -26,7 +28,7 @@ export async function runDiff(words: readonly string[], openSession: OpenSession
   const [file, ...others] = words;
   if (file === undefined || others.length > 0) throw new TribError('usage', 'Expected one topology FILE.');
   const layout = await layoutIn(file);
-  await play(await openSession([]), { operation: 'diff' }, (options) => diff({ ...options, layout }));
+  await play(await openSession([]), { output: diffOutput }, (options) => diff({ ...options, layout }));
 }
 
 export interface CreateFromFlags extends ChangeFlags {
@@ -43,7 +45,7 @@ export async function runCreateFrom(
   const question = 'Can I set the above configuration?';
   await runChange(
     await openSession([]),
-    { operation: 'create', flags, question, questionOnPipe: `${question} (type 'yes' to accept): ` },
+    { output: createOutput, flags, question, questionOnPipe: `${question} (type 'yes' to accept): ` },
     (options) =>
       createFrom({
         ...options,
@@ -70,7 +72,7 @@ export async function runApplyTopology(
   const layout = await parseTopologyFile(text, nameOfFile(file));
   await runChange(
     await openSession([]),
-    { operation: 'topology', flags, question: 'Do you want to apply these changes?' },
+    { output, flags, question: 'Do you want to apply these changes?' },
     (options) =>
       applyLayout({
         ...options,

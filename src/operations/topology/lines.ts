@@ -1,9 +1,11 @@
 /** Lines about differences between a topology file and a cluster. */
 
 import type { Session } from '../../cli/session.ts';
-import { stepLines } from '../../cli/views/plan-lines.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { movedText, stepLines } from '../../cli/views/plan-lines.ts';
+import { notice, paragraph } from '../../cli/views/terminal/text.ts';
 import type { TribEvent } from '../../execute/events.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { output as create, preview } from '../create/lines.ts';
 import type { DifferenceKind } from './plan-differences.ts';
 
 /** Like a patch: + missing in the cluster, - not in the file, ~ different. */
@@ -17,12 +19,26 @@ const signs: Readonly<Record<DifferenceKind, '+' | '-' | '~'>> = {
 };
 const colours = { '+': 'green', '-': 'red', '~': 'yellow' } as const;
 
-export const comparedLines = { event: linesOf };
+export const diffOutput: Output = { pipe: { event: linesOf }, terminal: { event: terminalLines } };
 
-export const topologyLines = {
-  ...comparedLines,
-  planned: (plan: Plan): string[] => (plan.steps.length === 0 ? [] : stepLines(plan)),
+/** Nodes that are not in a cluster yet get the plan of `trib create`. */
+export const output: Output = {
+  pipe: { event: linesOf, planned: (plan) => (plan.steps.length === 0 ? [] : stepLines(plan)) },
+  terminal: {
+    preview: (plan) =>
+      plan.operation === 'create'
+        ? preview(plan)
+        : { heading: 'Change the cluster to match the file', steps: 'always' },
+    ending: (event, steps) =>
+      event.operation === 'create'
+        ? create.terminal?.ending?.(event, steps)
+        : `Changed the cluster${event.slots > 0 ? `, moving ${movedText(event)}` : ''} in`,
+    event: terminalLines,
+    showsRemaining: true,
+  },
 };
+
+export const createOutput: Output = { ...output, pipe: { ...create.pipe, event: linesOf } };
 
 function linesOf(event: TribEvent, { paint }: Session): string[] {
   if (event.type !== 'compared') return [];
@@ -34,4 +50,17 @@ function linesOf(event: TribEvent, { paint }: Session): string[] {
     paint(colours[signs[kind]], `  ${signs[kind]} ${message}`),
   );
   return [paint('bold', '>>> The cluster differs from the topology file:'), ...lines, ...notes];
+}
+
+function terminalLines(event: TribEvent, session: Session): string[] | undefined {
+  if (event.type !== 'compared') return undefined;
+  const { paint } = session;
+  const notes = event.notes.flatMap((text) => notice('note', text, session));
+  if (event.differences.length === 0)
+    return [`${paint('green', session.signs.done)} The cluster matches the topology file`, ...notes];
+  const lines = event.differences.flatMap(({ kind, message }) =>
+    paragraph(message, session, { indent: 2, sign: paint(colours[signs[kind]], signs[kind]) }),
+  );
+  const heading = paint('bold', 'The cluster differs from the topology file');
+  return [heading, '', ...lines, ...(notes.length === 0 ? [] : ['', ...notes]), ''];
 }

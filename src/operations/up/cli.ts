@@ -1,7 +1,8 @@
 /** Runs `trib up`: starts the cluster and, without --detach, stops it after a signal. */
+
 import { resolve } from 'node:path';
 import type { Session } from '../../cli/session.ts';
-import { downText, localClusterData, type UpSummary, upText } from '../../cli/views/local-lines.ts';
+import type { Output } from '../../cli/views/output.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -14,6 +15,8 @@ import { refuseUserName } from '../../local/password.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
 import { defaultDir } from '../../local/state.ts';
 import { type UpRequest, up } from '../../local/up.ts';
+import { stepStarted } from '../create/lines.ts';
+import { downText, localClusterData, type UpSummary, upText } from './lines.ts';
 
 export interface UpFlags extends Omit<UpRequest, 'dir' | 'credentials'> {
   readonly dir: string | undefined;
@@ -21,6 +24,9 @@ export interface UpFlags extends Omit<UpRequest, 'dir' | 'credentials'> {
   /** Names of the flags that were given, as opposed to defaults. */
   readonly insisted: ReadonlySet<string>;
 }
+
+/** The summary replaces the plan and the check. */
+const output: Output = { findings: 'hidden', pipe: { planned: () => [], stepStarted } };
 
 const endings = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: 129 } as const;
 type Ending = keyof typeof endings;
@@ -33,7 +39,7 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
   const signals = new Endings();
   try {
     const startMs = systemClock.monotonicMs();
-    const made = await make(session, { ...flags, dir, credentials }, signals.abort.signal);
+    const made = await start(session, { ...flags, dir, credentials }, signals.abort.signal);
     const tookMs = systemClock.monotonicMs() - startMs;
     const stop = flags.detach ? `trib down${flags.dir === undefined ? '' : ` --dir ${dir}`}` : 'Ctrl-C';
     const { cluster, topology, group } = made;
@@ -45,7 +51,7 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
       );
     }
     if (flags.detach) for (const node of made.processes) node.release();
-    else await stay(session, dir, made.processes, signals);
+    else await runUntilSignal(session, dir, made.processes, signals);
   } catch (error) {
     // A signal during the start: the nodes are stopped already.
     if (!(error instanceof TribError) || error.code !== 'interrupted') throw error;
@@ -56,7 +62,7 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
   }
 }
 
-async function make(
+async function start(
   session: Session,
   request: UpRequest,
   signal: AbortSignal,
@@ -65,7 +71,7 @@ async function make(
     const line = headline(request);
     session.write(`${session.paint('bold', session.isTerminal ? line : `>>> ${line}`)}\n`);
   }
-  const view = session.mode === 'json' ? undefined : await viewFor(session, 'up');
+  const view = session.mode === 'json' ? undefined : await viewFor(session, output);
   let topology: Topology = { seed: { host: '127.0.0.1', port: request.firstPort }, nodes: [] };
   let group: UpSummary['group'];
   try {
@@ -118,7 +124,7 @@ function headline(request: UpRequest): string {
 }
 
 /** Waits for a signal and reports nodes that exit meanwhile. Then stops the cluster. */
-async function stay(
+async function runUntilSignal(
   session: Session,
   dir: string,
   processes: readonly RunningNode[],
@@ -133,7 +139,7 @@ async function stay(
       session.writeError(`The node on port ${port} has exited (${how}).\n`);
     }
   });
-  const ending = await signals.came;
+  const ending = await signals.received;
   watch.cancel();
   const ended = await down(dir, systemClock);
   if (session.mode === 'human') session.write(downText(dir, ended));
@@ -143,21 +149,21 @@ async function stay(
 /** The signals that end `trib up`. */
 class Endings {
   readonly abort = new AbortController();
-  readonly came: Promise<Ending>;
+  readonly received: Promise<Ending>;
   ending: Ending | undefined;
   readonly #listeners: (readonly [Ending, () => void])[];
 
   constructor() {
-    let resolveCame: (ending: Ending) => void = () => {};
-    this.came = new Promise((resolvePromise) => {
-      resolveCame = resolvePromise;
+    let onSignal: (ending: Ending) => void = () => {};
+    this.received = new Promise((resolvePromise) => {
+      onSignal = resolvePromise;
     });
     const names = Object.keys(endings) as Ending[];
     this.#listeners = names.map((name) => {
       const listener = (): void => {
         this.ending ??= name;
         this.abort.abort();
-        resolveCame(name);
+        onSignal(name);
       };
       process.on(name, listener);
       return [name, listener] as const;

@@ -1,10 +1,11 @@
 /** `trib up`: starts a cluster on this machine. */
 import { boolean, integer, string } from '@oclif/core/flags';
 import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
-import { nodeTlsFlags, tlsOfNodes } from '../../cli/tls-of-nodes.ts';
 import { TribError } from '../../core/errors.ts';
+import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
 export class Up extends BareCommand {
+  static override group = { name: 'local', position: 1 } as const;
   static override summary = 'Start a local cluster.';
   static override description =
     'Starts each node as a process on 127.0.0.1 and creates a cluster from them. The cluster is ready when all nodes agree on all 16384 slots and serve clients, and every replica is connected to its master.\n\nWithout --detach the command keeps running, and stops the cluster when you end it. Nodes hold their data in memory, and nothing is left after that unless --keep is given. With a password, every node requires it; with --tls, nodes accept only TLS.';

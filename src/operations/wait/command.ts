@@ -5,6 +5,7 @@ import { wholeNumber } from '../../cli/flags.ts';
 import { conditions } from '../../cluster/readiness.ts';
 
 export class Wait extends TribCommand {
+  static override group = { name: 'inspect', position: 6 } as const;
   static override summary = 'Wait until a cluster is available, converged or fully replicated.';
   static override description =
     '- ok: masters that answer serve all slots. Replicas, and masters that were replaced by a replica, may be down.\n- converged: every node answers, knows all others, and agrees with them about slots and roles.\n- replicas: every replica answers, is connected to its master, and has all data that the master had when the wait began.\n\nWith several conditions, all must hold at the same time. The command also waits for a cluster that has not started yet. After --timeout it lists what is missing and exits 6.';

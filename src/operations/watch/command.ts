@@ -4,6 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { decimalNumber } from '../../cli/flags.ts';
 
 export class Watch extends TribCommand {
+  static override group = { name: 'inspect', position: 2 } as const;
   static override summary = 'Show a live view of nodes, load, slot moves, failovers and problems.';
   static override description =
     'Press q to quit, and the arrow keys to scroll the nodes if they do not fit. Without a terminal the view is printed once. --json prints one JSON object for each interval, --events one for each failover, lost node or slot move. Each node spends less time on the watch than on one INFO a second.';

@@ -2,11 +2,14 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { play } from '../../../src/cli/play.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/style.ts';
-import { endingOf } from '../../../src/cli/views/terminal/endings.ts';
 import { planLines } from '../../../src/cli/views/terminal/plans.ts';
+import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
 import type { Finished } from '../../../src/execute/events.ts';
+import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
+import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
+import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/views.ts';
 
@@ -49,7 +52,7 @@ describe('lines on a terminal', () => {
       drain: false,
       options: defaultMoveOptions,
     });
-    await play(session, { operation: 'failover', approve }, async function* (options) {
+    await play(session, { output: failoverOutput, approve }, async function* (options) {
       await options.approve?.(plan, topology);
       yield finished;
     });
@@ -58,8 +61,8 @@ describe('lines on a terminal', () => {
 
   it('do not call a cluster repaired that still has problems', () => {
     const fix: Finished = { ...finished, operation: 'fix', tookMs: 1000 };
-    expect(endingOf(fix, undefined, undefined)).toBe('Repaired the cluster in 1.0 s');
-    expect(endingOf({ ...fix, ok: false }, undefined, undefined)).toBe('Repaired what was possible in 1.0 s');
+    expect(endingOf(fixOutput, fix)).toBe('Repaired the cluster in 1.0 s');
+    expect(endingOf(fixOutput, { ...fix, ok: false })).toBe('Repaired what was possible in 1.0 s');
   });
 
   it('start a new line after a command that ends a sentence', () => {
@@ -74,7 +77,8 @@ describe('the plan to remove a node', () => {
   const members = [...threeMasters, { number: 4, replicaOf: 1, epoch: 1 }, { number: 5 }];
   const removal = (number: number, topology = clusterOf(members)): string => {
     const plan = planDelNode(topology, { nodeId: idOf(number), drain: false, options: defaultMoveOptions });
-    return planLines(plan, topology, session).join('\n');
+    const preview = delNodeOutput.terminal?.preview?.(plan, topology) ?? expect.unreachable();
+    return planLines(plan, preview, session).join('\n');
   };
 
   it('warns if a master loses its only replica', () => {

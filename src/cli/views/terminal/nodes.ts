@@ -14,7 +14,7 @@ import type { Colour } from '../../style.ts';
 import { byMaster, stateOf } from '../node-table.ts';
 import { type Column, columns } from './columns.ts';
 import { summary } from './health.ts';
-import { paragraph, shortRanges } from './text.ts';
+import { notice, shortRanges } from './text.ts';
 
 /** `more`: additional columns. */
 export function nodeLines(
@@ -57,9 +57,7 @@ export function nodeLines(
 /** Output of `trib nodes`. */
 export function nodesLines(topology: Topology, session: Session): string[] {
   const moving = (migrationsIn(topology) ?? []).flatMap((migration) =>
-    paragraph(describeMigration(topology, migration), session, {
-      sign: session.paint('cyan', session.signs.note),
-    }),
+    notice('note', describeMigration(topology, migration), session),
   );
   return [
     ...nodeLines(topology, session),

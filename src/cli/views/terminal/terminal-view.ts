@@ -2,24 +2,25 @@
  * Shows an operation on a terminal: the plan, one progress line, warnings and the result. For pipes, human-view.ts
  * prints the lines of redis-cli.
  */
+
 import ora, { type Ora } from 'ora';
 import type { Topology } from '../../../cluster/topology.ts';
 import type { Finished, TribEvent } from '../../../execute/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
-import type { Operation, View } from '../view.ts';
-import { endingOf, type Settled } from './endings.ts';
+import type { Output, Settled } from '../output.ts';
+import type { View } from '../view.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
 import { planLines, stepText } from './plans.ts';
 import type { Look } from './problems.ts';
 import { Progress } from './progress.ts';
-import { reportLines } from './reports.ts';
+import { endingOf, reportLines } from './reports.ts';
 import { capital, duration } from './text.ts';
 
 export class TerminalView implements View {
   readonly #session: Session;
-  readonly #operation: Operation;
+  readonly #output: Output;
   readonly #spinner: Ora;
   readonly #progress: Progress;
   /** The last check. */
@@ -28,9 +29,9 @@ export class TerminalView implements View {
   /** Result of an import or a restore. */
   #settled: Settled | undefined;
 
-  constructor(session: Session, operation: Operation) {
+  constructor(session: Session, output: Output) {
     this.#session = session;
-    this.#operation = operation;
+    this.#output = output;
     this.#spinner = ora({ stream: process.stdout, discardStdin: false, color: 'cyan' });
     this.#progress = new Progress(session, () => performance.now());
   }
@@ -43,7 +44,7 @@ export class TerminalView implements View {
         this.#look = { topology: event.topology, findings: event.findings, reports: [], moves: [] };
         break;
       case 'group-checked':
-        if (this.#operation === 'check')
+        if (this.#output.findings === 'result')
           this.#print(groupCheckLines(event.group, event.findings, this.#session));
         break;
       case 'slots-examined':
@@ -67,15 +68,13 @@ export class TerminalView implements View {
       case 'keys-settled':
         this.#settled = event;
         break;
-      case 'replied':
-        // The last line reports success for all nodes.
-        if (this.#operation !== 'set-timeout' || !event.ok) this.#print(reportLines(event, this.#session));
-        break;
       case 'finished':
         this.#finished(event);
         break;
       default:
-        this.#print(reportLines(event, this.#session));
+        this.#print(
+          this.#output.terminal?.event?.(event, this.#session) ?? reportLines(event, this.#session),
+        );
     }
   }
 
@@ -87,17 +86,18 @@ export class TerminalView implements View {
     // A repair makes a plan for each round. The first is confirmed; later ones complete it.
     const isFirst = this.#plan === undefined;
     this.#plan = plan;
-    if (this.#operation === 'up' || (!isFirst && this.#operation !== 'fix')) return;
-    if (isFirst && this.#operation === 'fix') this.#print([...this.#remaining(false), '']);
+    const preview = this.#output.terminal?.preview?.(plan, topology);
+    if (preview === undefined || (!isFirst && this.#output.findings !== 'repaired')) return;
+    if (isFirst && this.#output.findings === 'repaired') this.#print([...this.#remaining(false), '']);
     this.#look = undefined;
-    this.#print(planLines(plan, topology, this.#session));
+    this.#print(planLines(plan, preview, this.#session));
   }
 
   #finished(event: Finished): void {
     this.pause();
-    if (this.#operation === 'up') return;
+    if (this.#output.findings === 'hidden') return;
     const { paint, signs } = this.#session;
-    if (this.#operation === 'check') {
+    if (this.#output.findings === 'result') {
       if (this.#look !== undefined) this.#print(checkLines(this.#look, this.#session));
       return;
     }
@@ -107,7 +107,7 @@ export class TerminalView implements View {
       this.#print([`${paint('yellow', signs.stopped)} Stopped after ${duration(event.tookMs)}`]);
     if (event.outcome !== 'done') return;
     const changed = this.#plan === undefined || this.#plan.steps.length > 0;
-    const ending = changed ? endingOf(event, this.#plan, this.#settled) : undefined;
+    const ending = changed ? endingOf(this.#output, event, this.#plan, this.#settled) : undefined;
     if (ending !== undefined) {
       const sign = event.ok ? paint('green', signs.done) : paint('yellow', signs.warning);
       this.#print([`${sign} ${ending}`]);
@@ -117,8 +117,7 @@ export class TerminalView implements View {
 
   /** Problems found by the last check, for operations that repair or change the whole cluster. */
   #remaining(withRemedies: boolean): string[] {
-    if (this.#look === undefined || !['fix', 'create', 'topology', 'apply'].includes(this.#operation))
-      return [];
+    if (this.#look === undefined || !this.#output.terminal?.showsRemaining) return [];
     return remainingLines(this.#look, this.#session, withRemedies);
   }
 

@@ -49,6 +49,13 @@ export function paragraph(
   );
 }
 
+const signColours = { done: 'green', note: 'cyan', warning: 'yellow', error: 'red' } as const;
+
+/** A paragraph that begins with the sign of its kind. */
+export function notice(kind: keyof typeof signColours, text: string, session: Session, indent = 0): string[] {
+  return paragraph(text, session, { sign: session.paint(signColours[kind], session.signs[kind]), indent });
+}
+
 /** Adds the connection flags of this run to a trib command. */
 export function withAccess(command: string, { accessWords }: Pick<Session, 'accessWords'>): string {
   if (accessWords.length === 0 || !command.startsWith('trib ')) return command;

@@ -1,8 +1,8 @@
 /** TLS flags of `trib up`: they configure the nodes as well as the connections to them. */
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
-import { TribError } from '../core/errors.ts';
-import type { TlsChoice } from '../local/tls.ts';
+import { TribError } from '../../core/errors.ts';
+import type { TlsChoice } from '../../local/tls.ts';
 
 /** Values of `nodeTlsFlags`. */
 export interface NodeTlsFlags {

@@ -1,4 +1,13 @@
 /** What `trib up`, `trib down` and `trib status` print about a local cluster. */
+
+import type { Session } from '../../cli/session.ts';
+import { checkLines } from '../../cli/views/check-lines.ts';
+import { topologyData } from '../../cli/views/data.ts';
+import { groupData } from '../../cli/views/group/data.ts';
+import { groupCheckLines, groupTable } from '../../cli/views/group/lines.ts';
+import { nodeTable } from '../../cli/views/node-table.ts';
+import { renderTable, type Table } from '../../cli/views/table.ts';
+import { counted } from '../../cli/views/terminal/text.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import type { Down } from '../../local/down.ts';
@@ -6,14 +15,6 @@ import type { LocalCluster, LocalNode } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
 import type { Group } from '../../sentinel/group.ts';
-import type { Session } from '../session.ts';
-import { checkLines } from './check-lines.ts';
-import { topologyData } from './data.ts';
-import { groupData } from './group/data.ts';
-import { groupCheckLines, groupTable } from './group/lines.ts';
-import { nodeTable } from './node-table.ts';
-import { renderTable, type Table } from './table.ts';
-import { counted } from './terminal/text.ts';
 
 /** The document of `trib up --json`, and the first fields of `trib status --json`. */
 export function localClusterData(dir: string, cluster: LocalCluster): Record<string, unknown> {
@@ -52,7 +53,7 @@ function accessWords(dir: string, { password, tls }: LocalCluster): string {
 export async function upText(summary: UpSummary, session: Session): Promise<string> {
   const { dir, cluster, topology, tookMs, down } = summary;
   if (session.isTerminal) {
-    const { upLines } = await import('./terminal/local.ts');
+    const { upLines } = await import('./terminal.ts');
     return `${upLines(summary, accessWords(dir, cluster), session).join('\n')}\n`;
   }
   const access = accessWords(dir, cluster);
@@ -103,11 +104,14 @@ export interface UpSummary {
   readonly down: string;
 }
 
+export function pidIn(nodes: readonly LocalNode[]): (address: string) => string {
+  return (address) => String(nodes.find(({ port }) => address.endsWith(`:${port}`))?.pid ?? '');
+}
+
 /** Adds the process IDs to the table of nodes. */
 function withPids(table: Table, nodes: readonly LocalNode[]): Table {
   const address = table.head.indexOf('address');
-  const pidOf = (row: readonly string[]): string =>
-    String(nodes.find(({ port }) => row[address]?.endsWith(`:${port}`))?.pid ?? '');
+  const pidOf = (row: readonly string[]): string => pidIn(nodes)(row[address] ?? '');
   return { head: [...table.head, 'pid'], rows: table.rows.map((row) => [...row, pidOf(row)]) };
 }
 
@@ -115,7 +119,7 @@ export async function statusText(dir: string, status: Status, session: Session):
   const { cluster, topology, ended, findings, checkedGroup } = status;
   const { paint } = session;
   if (session.isTerminal) {
-    const { statusLines } = await import('./terminal/local.ts');
+    const { statusLines } = await import('./terminal.ts');
     return `${statusLines(dir, status, session).join('\n')}\n`;
   }
   const lines: string[] = [];

@@ -1,0 +1,17 @@
+/** Output of `trib drain`. */
+
+import type { Output } from '../../cli/views/output.ts';
+import { closing, movedText } from '../../cli/views/plan-lines.ts';
+import { nameOfRef } from '../../plan/plan.ts';
+
+export const output: Output = {
+  pipe: { finished: closing('The master has no slots left.') },
+  terminal: {
+    preview({ steps }) {
+      const source = steps.find((step) => step.kind === 'move-slots')?.source;
+      const name = source === undefined ? 'a master' : nameOfRef(source);
+      return { heading: `Move all slots of ${name} to the other masters`, steps: 'if-several' };
+    },
+    ending: (event) => `Moved all slots of the master: ${movedText(event)} in`,
+  },
+};

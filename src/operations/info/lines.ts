@@ -1,0 +1,20 @@
+import { topologyData } from '../../cli/views/data.ts';
+import { clusterInfoLines } from '../../cli/views/node-lines.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { mastersOf } from '../../cluster/topology.ts';
+import { lines, type Report } from '../check/look.ts';
+
+export const report: Report = {
+  async text(topology, session) {
+    if (session.isTerminal)
+      return lines((await import('../../cli/views/terminal/nodes.ts')).infoLines(topology, session));
+    return lines(clusterInfoLines(topology, session.paint));
+  },
+  data: infoData,
+};
+
+function infoData(topology: Topology): unknown {
+  const masters = topologyData({ ...topology, nodes: mastersOf(topology) });
+  const keys = mastersOf(topology).reduce((sum, { view }) => sum + (view?.keyCount ?? 0), 0);
+  return { keys, masters };
+}
