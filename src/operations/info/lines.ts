@@ -1,3 +1,4 @@
+/** Output of `trib info`. */
 import { topologyData } from '../../cli/views/data.ts';
 import { clusterInfoLines } from '../../cli/views/node-lines.ts';
 import type { Topology } from '../../cluster/topology.ts';

@@ -1,3 +1,4 @@
+/** Output of `trib nodes`. */
 import type { Session } from '../../cli/session.ts';
 import { clusterData, eventLine } from '../../cli/views/data.ts';
 import { groupData } from '../../cli/views/group/data.ts';

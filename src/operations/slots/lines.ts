@@ -1,3 +1,4 @@
+/** Output of `trib slots`. */
 import { clusterData } from '../../cli/views/data.ts';
 import { slotMapLines } from '../../cli/views/slot-map.ts';
 import type { Topology } from '../../cluster/topology.ts';

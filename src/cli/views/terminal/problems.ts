@@ -18,9 +18,8 @@ import type { MovingSlots } from '../../../execute/moving-slots.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
 import type { Session } from '../../session.ts';
-import type { Colour } from '../../style.ts';
 import { adviceOf, rootFindings } from '../advice.ts';
-import { counted, paragraph, shortRanges } from './text.ts';
+import { counted, notice, paragraph, shortRanges } from './text.ts';
 
 export interface Problem {
   readonly severity: Severity;
@@ -29,12 +28,6 @@ export interface Problem {
   /** Sentences with command lines between backquotes, in the order in which to act. */
   readonly remedies?: readonly string[];
 }
-
-const looks: Readonly<Record<Severity, { readonly sign: 'error' | 'warning' | 'note'; colour: Colour }>> = {
-  error: { sign: 'error', colour: 'red' },
-  warning: { sign: 'warning', colour: 'yellow' },
-  note: { sign: 'note', colour: 'cyan' },
-};
 
 /** Results of a check. */
 export interface Look {
@@ -80,9 +73,8 @@ export function problemLines(
 ): string[] {
   const { paint, signs } = session;
   return problems.flatMap(({ severity, lines: [headline = '', ...details], remedies = [] }) => {
-    const { sign, colour } = looks[severity];
     return [
-      ...paragraph(headline, session, { sign: paint(colour, signs[sign]) }),
+      ...notice(severity, headline, session),
       ...details.flatMap((detail) => paragraph(detail, session, { indent: 2 })),
       ...(withRemedies ? remedies : []).flatMap((remedy) =>
         paragraph(remedy, session, { indent: 2, sign: paint('dim', signs.arrow) }),

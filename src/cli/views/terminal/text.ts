@@ -49,10 +49,12 @@ export function paragraph(
   );
 }
 
+type Style = Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>;
+
 const signColours = { done: 'green', note: 'cyan', warning: 'yellow', error: 'red' } as const;
 
 /** A paragraph that begins with the sign of its kind. */
-export function notice(kind: keyof typeof signColours, text: string, session: Session, indent = 0): string[] {
+export function notice(kind: keyof typeof signColours, text: string, session: Style, indent = 0): string[] {
   return paragraph(text, session, { sign: session.paint(signColours[kind], session.signs[kind]), indent });
 }
 
