@@ -37,10 +37,10 @@ describeOn(['valkey-9'], (engine) => {
     await live?.stop();
   });
 
-  const reshard = (slots: number, by: string, user: readonly string[] = []): Promise<Ran> => {
+  const reshard = (slots: number, by: string, flags: readonly string[] = []): Promise<Ran> => {
     const [from = '', to = ''] = live.addresses;
     const ends = ['--from', from, '--to', to, '--slots', String(slots)];
-    return trib(['reshard', from, ...ends, '--engine', by, '--yes', ...user], {
+    return trib(['reshard', from, ...ends, '--engine', by, '--yes', ...flags], {
       env: { REDISCLI_AUTH: password },
     });
   };
@@ -100,7 +100,8 @@ describeOn(['valkey-9'], (engine) => {
     const before = await slotsOfTarget();
     const used = Number(/used_memory:(\d+)/.exec(await target.text('INFO', 'memory'))?.[1]);
     await target.text('CONFIG', 'SET', 'maxmemory', used + 100_000);
-    const refused = await reshard(200, 'auto');
+    expect((await reshard(200, 'auto')).code).toBe(5);
+    const refused = await reshard(200, 'auto', ['--allow-eviction']);
     expect(refused.code).toBe(1);
     expect(refused.stderr).toContain('Ran out of memory (OOM) during slot import');
     expect(refused.stderr).toContain(`Increase maxmemory of ${live.addresses[1]}`);
