@@ -47,6 +47,9 @@ function needsOperator(topology: Topology, recovery: Recovery): boolean {
   const { outages, rivals, rehomings, isPartitioned } = recovery;
   return (
     isPartitioned ||
+    // A node that has just restarted does not know yet that it is cut off.
+    (recovery.reconnect === 'forgotten' &&
+      topology.nodes.some((node) => isUp(node) && node.suspectedBy.length > 0)) ||
     rivals.some(({ losesData }) => losesData) ||
     outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
     rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
@@ -54,13 +57,18 @@ function needsOperator(topology: Topology, recovery: Recovery): boolean {
 }
 
 /** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */
-function fixLine(topology: Topology, { outages, hasForgotten }: Recovery): string {
+function fixLine(topology: Topology, { outages }: Recovery): string {
   const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
-  const forgotten = hasForgotten
-    ? topology.nodes.filter(
-        (node) => keysOf(node) > 0 && views.some((view) => lineIn(view, node.id) === undefined),
-      )
-    : [];
+  const forgotten = topology.nodes.filter(
+    (node) =>
+      keysOf(node) > 0 &&
+      views.some((view) => {
+        const line = lineIn(view, node.id);
+        return (
+          line === undefined || (node.slotCount > 0 && line.slots.length === 0 && line.masterId === undefined)
+        );
+      }),
+  );
   const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
   return `trib fix ${seedsOf(topology, forgotten)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
 }

@@ -25,6 +25,7 @@ export class Scene {
   readonly loading = new Set<TestNode>();
   /** Fails during the first repair. */
   failingCommand: string | undefined;
+  hasMovedKeys = false;
   readonly #random: Random;
   #writes = 0;
 
@@ -179,6 +180,7 @@ const faults: Record<string, Fault> = {
     const key = scene.pick(claimedBy(node, await scene.keysOn(node)).sort());
     const target = scene.pick(scene.cluster.masters.filter((other) => other !== node));
     await scene.cluster.openSlot(key, target, { moved: [key] });
+    scene.hasMovedKeys = true;
     return `${keySlot(key)} to ${target.port}`;
   },
 };

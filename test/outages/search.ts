@@ -10,6 +10,8 @@ export interface Outcome {
   readonly log: readonly string[];
   readonly rounds: number;
   readonly commands: number;
+  /** 1 if it took --search-multiple-owners to find all keys. */
+  readonly searches: number;
   readonly keys: number;
   /** Keys that are not served, on nodes that trib told the operator to save. */
   readonly saved: number;
@@ -61,9 +63,14 @@ class Operator {
     const scene = this.#scene;
     const held = new Set((await Promise.all(scene.running.map((node) => scene.keysOn(node)))).flat());
     const rounds = await this.#untilHealthy();
-    const keys = [...held];
-    const served = await Promise.all(keys.map((key) => scene.isServed(key)));
-    const missing = keys.filter((_, index) => !served[index]);
+    let missing = await this.#unserved([...held]);
+    // The last step of the runbook. If both ends of a move have failed, no node reports its slot.
+    const searched = scene.hasMovedKeys && missing.some((key) => !this.#saved.has(key));
+    if (searched) {
+      scene.failingCommand = undefined;
+      await this.#run(`trib fix ${this.#seeds} --search-multiple-owners`);
+      missing = await this.#unserved(missing);
+    }
     const lost = missing.filter((key) => !this.#saved.has(key));
     if (lost.length > 0)
       this.#violations.push(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
@@ -71,10 +78,16 @@ class Operator {
       violations: this.#violations,
       log: scene.log,
       rounds,
+      searches: Number(searched),
       commands: this.#commands,
       keys: held.size,
       saved: missing.length - lost.length,
     };
+  }
+
+  async #unserved(keys: readonly string[]): Promise<string[]> {
+    const served = await Promise.all(keys.map((key) => this.#scene.isServed(key)));
+    return keys.filter((_, index) => !served[index]);
   }
 
   async #untilHealthy(): Promise<number> {

@@ -9,13 +9,22 @@ const runs = Number(process.argv[2] ?? 1000);
 const firstSeed = Number(process.argv[3] ?? Date.now() % 1_000_000);
 const program = process.argv[4];
 const seeds = Array.from({ length: runs }, (_, index) => firstSeed + index).values();
-const totals = { firstSeed, runs: 0, failed: 0, commands: 0, keys: 0, saved: 0, runsByRounds: [0, 0, 0, 0] };
+const totals = {
+  firstSeed,
+  runs: 0,
+  failed: 0,
+  commands: 0,
+  searches: 0,
+  keys: 0,
+  saved: 0,
+  runsByRounds: [0, 0, 0, 0],
+};
 
 async function work(): Promise<void> {
   for (const seed of seeds) {
     try {
       const { violations, log, rounds, ...counts } = await searchOutage(seed, program);
-      for (const name of ['commands', 'keys', 'saved'] as const) totals[name] += counts[name];
+      for (const name of ['commands', 'searches', 'keys', 'saved'] as const) totals[name] += counts[name];
       totals.runsByRounds[rounds] = (totals.runsByRounds[rounds] ?? 0) + 1;
       if (violations.length > 0) throw new Error([violations.join('; '), ...log].join('\n'));
       if (runs === 1) console.info(log.join('\n'));

@@ -84,11 +84,14 @@ function confirmed(found: readonly Finding[], later: readonly Finding[]): Findin
     const again = later.filter(({ kind }) => kind === finding.kind).flatMap((other) => other.slots);
     return [...SlotSet.fromRanges(again)].some((slot) => slots.has(slot));
   });
-  // Views hide symptoms, so a finding whose cause has passed has to stand by itself.
-  return lasting.map(({ causedBy, ...finding }) =>
-    causedBy !== undefined && lasting.some(({ kind }) => kind === causedBy)
-      ? { ...finding, causedBy }
-      : finding,
+  // If the cause of a symptom has passed, the second survey tells what is left of it.
+  return lasting.flatMap((finding) =>
+    finding.causedBy === undefined || lasting.some(({ kind }) => kind === finding.causedBy)
+      ? finding
+      : later
+          .filter(({ kind }) => kind === finding.kind)
+          .slice(0, 1)
+          .map(({ causedBy: _, ...left }) => left),
   );
 }
 

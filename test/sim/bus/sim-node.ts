@@ -66,6 +66,7 @@ export class SimNode {
       announceClientIpv4: '',
       announceClientIpv6: '',
       blacklistMs: 60_000,
+      followsOpenSlots: true,
       gossipsForgotten: true,
       manualFailoverMs: 5000,
       followsPlainPort: false,

@@ -32,6 +32,8 @@ export interface BusSettings {
   readonly blacklistMs: number;
   /** CLUSTER FORGET reaches the other nodes by gossip, since Redis 7.2. */
   readonly gossipsForgotten: boolean;
+  /** Replicas have the open slots of their master, since Valkey 8. */
+  readonly followsOpenSlots: boolean;
   /** Time limit of CLUSTER FAILOVER. */
   readonly manualFailoverMs: number;
   /** Replicas connect to the master's plain port if it also has a TLS port. */

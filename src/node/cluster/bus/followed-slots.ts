@@ -17,6 +17,7 @@ export function formatOpenSlots({ importing, migrating }: ClusterState): string 
 
 /** Opens the slots of such a text, except towards nodes that this one does not know. */
 export function followOpenSlots(core: BusCore, openSlots: string): void {
+  if (!core.settings.followsOpenSlots) return;
   for (const [, slot, direction, nodeId] of openSlots.matchAll(/(\d+)([<>])([0-9a-f]{40}),/g))
     if (Number(slot) < SLOT_COUNT)
       followSetSlot(core, Number(slot), direction === '<' ? 'importing' : 'migrating', nodeId);

@@ -22,7 +22,7 @@ export function followMaster(core: BusCore, master: ClusterNode): void {
     myself.mark(nodeFlag.master | nodeFlag.migrateTo, false);
     myself.mark(nodeFlag.replica, true);
     // Only newer masters tell their replicas about open slots.
-    if (!master.has(nodeFlag.lightPublish)) state.closeAllSlots();
+    if (!core.settings.followsOpenSlots || !master.has(nodeFlag.lightPublish)) state.closeAllSlots();
   } else if (myself.master !== undefined) {
     if (myself.master !== master) releaseSlotsOf(state, myself.master);
     state.detachReplica(myself.master, myself);

@@ -62,6 +62,7 @@ export function settingsOf(parts: ClusteredNode): BusSettings {
     get blacklistMs() {
       return config.number('cluster-blacklist-ttl') * 1000;
     },
+    followsOpenSlots: parts.commands.has('valkey-8.0.0'),
     gossipsForgotten: parts.commands.answersAs('7.2.0'),
     get manualFailoverMs() {
       return config.number('cluster-manual-failover-timeout');
