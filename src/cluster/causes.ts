@@ -111,6 +111,11 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
     copies: nodes.filter(isUp).map(reportCopy),
   });
   const ranges = `slots ${formatRanges(slots.ranges(), ',')}`;
+  if (master === undefined && decision.action === 'wait')
+    return found(
+      'stranded-keys',
+      `No master serves ${ranges}. ${nameOfNode(decision.node)} may have their keys, and ${describeState(topology, decision.node)}.`,
+    );
   if (master === undefined)
     return found('stranded-keys', `No master serves ${ranges}, but their data exists: ${holdings(copies)}.`);
   const name = `Master ${nameOfNode(master)} (${ranges})`;
@@ -153,6 +158,8 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
         ),
       ];
     case 'wait':
+      // A replica that is cut off may be older than any snapshot.
+      if (recovery.isPartitioned) return nodeRemedies(topology, decision.node);
       return waitingRemedies(topology, outage, decision.node);
     case 'give-up':
       return lastRemedies(topology, recovery, decision.master);
@@ -370,7 +377,7 @@ function chainFindings(topology: Topology, recovery: Recovery): Finding[] {
 
 function outsiderFindings(topology: Topology, { outages }: Recovery): Finding[] {
   return (topology.outsiders ?? [])
-    .filter((node) => !outages.some(({ copies }) => copies.includes(node)))
+    .filter((node) => isUp(node) && !outages.some(({ copies }) => copies.includes(node)))
     .map((node) => {
       const what = isAlone(node) ? 'is not a member of this cluster' : 'is a member of another cluster';
       const message = `${nameOfNode(node)} ${what}. It has ${counted(keysOf(node), 'key')}.`;

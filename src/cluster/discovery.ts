@@ -1,7 +1,14 @@
 /** Decides which addresses a survey asks, and which of the nodes that answer are members of the cluster. Pure. */
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { knownAddresses, mergeViews } from './merge.ts';
-import { distinctViews, lineIn, type NodeView, type Silence, type Topology } from './topology.ts';
+import {
+  type ClusterNode,
+  distinctViews,
+  lineIn,
+  type NodeView,
+  type Silence,
+  type Topology,
+} from './topology.ts';
 
 export class Discovery {
   readonly #seeds: readonly Address[];
@@ -56,12 +63,20 @@ export class Discovery {
     const outsiders = [...this.#outsiders.values()];
     const views = [...members, ...outsiders];
     const taken = views.map(({ address }) => ({ address, reason: 'another node uses its address' }));
-    const listed = this.#listed.filter((address) => views.some((view) => view.address === address));
+    const topology = mergeViews(first.address, members, [...this.#silences, ...taken]);
+    const others = [
+      ...outsiders.flatMap((view) => mergeViews(view.address, [view]).nodes.slice(0, 1)),
+      ...this.#silences
+        .filter(({ refusal }) => refusal !== undefined && refusal !== 'not-clustered')
+        .filter(({ address }) => !topology.nodes.some((node) => sameAddress(node.address, address)))
+        .map(unidentified),
+    ];
+    const listed = this.#listed.filter((address) =>
+      [...members, ...others].some((node) => node.address === address),
+    );
     return {
-      ...mergeViews(first.address, members, [...this.#silences, ...taken]),
-      ...(outsiders.length > 0 && {
-        outsiders: outsiders.flatMap((view) => mergeViews(view.address, [view]).nodes.slice(0, 1)),
-      }),
+      ...topology,
+      ...(others.length > 0 && { outsiders: others }),
       ...(listed.length > 0 && { listed }),
     };
   }
@@ -80,4 +95,12 @@ export class Discovery {
       return isNew;
     });
   }
+}
+
+/** A server that runs but does not tell its ID, as while it loads. */
+function unidentified({ address, reason, refusal, loadedPercent }: Silence): ClusterNode {
+  const place = { id: formatAddress(address), address, ip: '', hostname: '', busPort: 0 };
+  const slots = { slots: [], slotCount: 0, migrating: [], importing: [], configEpoch: 0 };
+  const state = { flags: [], suspectedBy: [], view: undefined, silence: reason, refusal, loadedPercent };
+  return { ...place, role: 'master', masterId: undefined, ...slots, ...state };
 }

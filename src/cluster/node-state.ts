@@ -24,7 +24,8 @@ export function stateOf(topology: Topology, node: ClusterNode): NodeState {
   if (node.view !== undefined) return 'up';
   if (peerConnectedTo(topology, node) !== undefined) return 'unreachable-from-here';
   const stranger = strangerAt(topology, node);
-  if (stranger !== undefined) return isAlone(stranger) ? 'replaced' : 'other-cluster';
+  if (stranger !== undefined)
+    return stranger.view === undefined || isAlone(stranger) ? 'replaced' : 'other-cluster';
   // Peers drop the address of a node when another ID answers there.
   return hasAddress(node) ? 'down' : 'replaced';
 }

@@ -139,14 +139,21 @@ function unservedShards(topology: Topology): Outage[] {
   const unassigned = new SlotSet(
     Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !taken.has(slot)),
   );
-  const holdersOfUnassigned = unplaced.filter((node) => holdsMostly(node, unassigned));
-  const hidden = rankCopies(unplaced.filter((node) => node.role === 'replica' && hidesKeys(node)));
-  if (hidden[0] !== undefined && holdersOfUnassigned.length === 0 && unassigned.size > 0)
-    return [
-      ...outages.reverse(),
-      { slots: unassigned, master: undefined, copies: hidden, decision: { action: 'save', node: hidden[0] } },
-    ];
-  return [...outages.reverse(), ...unassignedShards(topology, unassigned, holdersOfUnassigned)];
+  return [
+    ...outages.reverse(),
+    ...(unassigned.size === 0 ? [] : masterlessShards(topology, unassigned, unplaced)),
+  ];
+}
+
+function masterlessShards(topology: Topology, slots: SlotSet, unplaced: readonly ClusterNode[]): Outage[] {
+  const unasked = topology.outsiders?.find((node) => !isUp(node));
+  if (unasked !== undefined)
+    return [{ slots, master: undefined, copies: [], decision: { action: 'wait', node: unasked } }];
+  const holders = unplaced.filter((node) => holdsMostly(node, slots));
+  const copies = rankCopies(unplaced.filter((node) => node.role === 'replica' && hidesKeys(node)));
+  const [hidden] = copies;
+  if (hidden === undefined || holders.length > 0) return unassignedShards(topology, slots, holders);
+  return [{ slots, master: undefined, copies, decision: { action: 'save', node: hidden } }];
 }
 
 /** Since 8.4, Redis counts only the keys of slots that a node or its master owns or imports. */
@@ -165,7 +172,9 @@ function decide(
   replicas: readonly ClusterNode[],
   [best]: readonly ClusterNode[],
 ): Decision {
-  const running = [master, ...replicas].find((node) => !isUp(node) && !isGone(topology, node));
+  const running = [master, ...replicas, ...(topology.outsiders ?? [])].find(
+    (node) => !isUp(node) && !isGone(topology, node),
+  );
   if (running !== undefined) return { action: 'wait', node: running };
   if (best === undefined || (keysOf(best) === 0 && !hasSynced(best))) return { action: 'give-up', master };
   return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);

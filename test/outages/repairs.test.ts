@@ -82,6 +82,8 @@ describeOn(allEngines, (engine) => {
     expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
     const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
     expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    const late = await trib(['failover', replica.address, replica.address, '--takeover']);
+    expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
     expect(await served(cluster)).toEqual(keys);
   });
 

@@ -3,7 +3,7 @@ import { allEngines, describeOn, on } from '../helpers/engines.ts';
 import { searchOutage } from './search.ts';
 
 describeOn(allEngines, (engine) => {
-  it.each(engine === 'bundled' ? [5, 6, 7, 8, 9, 10] : [5])(
+  it.each(engine === 'bundled' ? [10, 12, 16, 35, 94, 779, 832] : [16])(
     'the advice of trib check brings the keys back (seed %i)',
     async (seed) => {
       const { violations, log } = await searchOutage(seed, on(engine).engine);

@@ -112,7 +112,7 @@ describe('check', () => {
     expect(advice(topology)).toEqual([
       ...Array(3).fill(expect.stringContaining('--rdb')),
       'inspect',
-      'trib fix N4,N5,N6 --allow-data-loss',
+      'trib fix N4,N1,N2,N3,N5,N6 --allow-data-loss',
     ]);
     expect(lossOf(repair(topology), topology)).toEqual([100, 100, 100]);
   });

@@ -63,6 +63,16 @@ function waitingSteps(topology: Topology, replica: ClusterNode, master: ClusterN
     : [{ kind: 'announce-slots', owner: refTo(replica), slots: master.slots, nodes: peers }];
 }
 
+/** In an outage, one takeover can restore the majority, which then elects the next replica before the operator gets to it. */
+export function wasElectedMeanwhile(topology: Topology, { replicaId, way }: FailoverRequest): boolean {
+  const node = nodeById(topology, replicaId);
+  const wasPromoted = node?.view?.replication.former !== undefined && node.slotCount > 0;
+  const hasReplacedMaster = topology.nodes.some(
+    (other) => other.role === 'master' && !isUp(other) && other.slotCount === 0,
+  );
+  return way === 'takeover' && wasPromoted && hasReplacedMaster;
+}
+
 function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
   const name = nameOfNode(replica);
   if (replica.role === 'master') {

@@ -1,12 +1,12 @@
 /** Promotes a replica. */
-import type { Topology } from '../../cluster/topology.ts';
+import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
 import type { SeededOptions } from '../../execute/options.ts';
 import { survey, unlessSentinel } from '../../execute/survey.ts';
 import { whenSettled } from '../../execute/survey-at-rest.ts';
-import { type FailoverRequest, planFailover } from './plan.ts';
+import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import { failoverGroup, type GroupFailover } from './run-group.ts';
 
 export interface FailoverOptions extends SeededOptions {
@@ -30,7 +30,17 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       return;
     }
     yield { type: 'surveyed', topology };
-    const plan = planFailover(topology, options.request(topology));
+    const request = options.request(topology);
+    if (wasElectedMeanwhile(topology, request)) {
+      yield {
+        type: 'note',
+        severity: 'note',
+        message: `${nameOfId(topology, request.replicaId)} has been promoted already.`,
+      };
+      yield finishedWithoutMoves('failover', true, 0);
+      return;
+    }
+    const plan = planFailover(topology, request);
     yield yield* runPlan(plan, topology, tools, options);
   });
 }
