@@ -29,6 +29,7 @@ export function describeImpact(
   const refusing = up.filter(({ view }) => view?.state === 'fail').length;
   if (refusing === up.length) return 'The cluster is down: every node refuses clients.';
   const unserved = SLOT_COUNT - countServedSlots(topology);
+  if (unserved === SLOT_COUNT) return 'The cluster is down: no master serves clients.';
   if (unserved > 0)
     return `The cluster is partly down: clients get errors for ${unserved} of ${SLOT_COUNT} slots.`;
   return refusing === 0
