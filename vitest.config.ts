@@ -16,7 +16,7 @@ export default defineConfig({
     tags: allNeeds.map((name) => ({ name })),
     reporters: ['./test/tiers/reporter.ts'],
     runner: 'test/tiers/runner.ts',
-    setupFiles: ['test/helpers/private-state.ts', 'test/helpers/no-extra-authorities.ts'],
+    setupFiles: ['test/helpers/programs/private-state.ts', 'test/helpers/programs/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.

@@ -2,8 +2,8 @@
  * Compares atomic slot migration on Valkey 9 by trib and by valkey-cli: a reshard of two masters, a rebalance to six.
  */
 import { dirname, join } from 'node:path';
-import { programOf } from '../test/helpers/engines.ts';
-import { type Servers, startServers } from '../test/helpers/servers.ts';
+import { programOf } from '../test/helpers/servers/engines.ts';
+import { type Servers, startServers } from '../test/helpers/servers/servers.ts';
 import { expectFilled, fillSlots, idsOf, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
 import { fillings, sixMasters } from './rebalance.ts';

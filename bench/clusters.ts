@@ -1,11 +1,12 @@
 /** Starts the clusters for the benchmarks: masters of redis-server with known keys. */
-import { ownLineOf } from '../src/execute/cluster-nodes.ts';
+
 import { SlotSet } from '../src/protocol/slots/slot-set.ts';
 import { parseNodes } from '../src/protocol/text/nodes.ts';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { redisCli } from '../test/helpers/run.ts';
-import { type Servers, startServers, until } from '../test/helpers/servers.ts';
-import { slotTags } from '../test/helpers/slot-tags.ts';
+import { ownLineOf } from '../src/survey/cluster-nodes.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { slotTags } from '../test/helpers/data/slot-tags.ts';
+import { redisCli } from '../test/helpers/programs/run.ts';
+import { type Servers, startServers, until } from '../test/helpers/servers/servers.ts';
 
 /** Starts three redis-server masters and creates a cluster with redis-cli. Each owns a third of the slots, in order. */
 export async function threeMasters(): Promise<Servers> {

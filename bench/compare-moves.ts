@@ -1,7 +1,7 @@
 /** Compares the reshards of two revisions on redis-server, and compares every key afterwards. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startCluster } from '../test/helpers/clusters.ts';
+import { startCluster } from '../test/helpers/servers/clusters.ts';
 import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
 import { median, milliseconds, type Row, timeCommand } from './measure.ts';
 

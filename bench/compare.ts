@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
 import { threeMasters } from './clusters.ts';
 import { moveRows } from './compare-moves.ts';
 import { fasterRow, median, type Row, rounds, timeAlternately, timeCommand } from './measure.ts';

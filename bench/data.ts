@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startCluster } from '../test/helpers/clusters.ts';
-import { compareCopies, copiesOn } from '../test/helpers/copies.ts';
-import { loadDataset, makeDataset } from '../test/helpers/dataset.ts';
-import { startStandalone } from '../test/helpers/standalone.ts';
+import { compareCopies, copiesOn } from '../test/helpers/data/copies.ts';
+import { loadDataset, makeDataset } from '../test/helpers/data/dataset.ts';
+import { startCluster } from '../test/helpers/servers/clusters.ts';
+import { startStandalone } from '../test/helpers/servers/standalone.ts';
 import { fasterRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 
 const keyCount = 300_000;

@@ -3,10 +3,10 @@
  * Each cluster has three masters with a replica each, and the same node timeout.
  */
 import { parseNodes } from '../src/protocol/text/nodes.ts';
-import { type LiveCluster, startCluster } from '../test/helpers/clusters.ts';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { until } from '../test/helpers/servers.ts';
-import { slotTags } from '../test/helpers/slot-tags.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { slotTags } from '../test/helpers/data/slot-tags.ts';
+import { type LiveCluster, startCluster } from '../test/helpers/servers/clusters.ts';
+import { until } from '../test/helpers/servers/servers.ts';
 import { median, milliseconds, type Row } from './measure.ts';
 import type { PlainEngine } from './plain-server.ts';
 

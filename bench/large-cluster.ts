@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { create } from '../src/operations/create/run.ts';
-import { until } from '../test/helpers/servers.ts';
+import { until } from '../test/helpers/servers/servers.ts';
 import { fasterRow, type Row, timeAlternately, timeCommand } from './measure.ts';
 
 const processes = 5;

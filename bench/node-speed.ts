@@ -7,7 +7,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { availableParallelism, loadavg } from 'node:os';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
 import { aboveRow, median, type Row, rounds, timeCommand } from './measure.ts';
 import { type PlainServer, startPlain } from './plain-server.ts';
 

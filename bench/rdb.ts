@@ -5,8 +5,8 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { until } from '../test/helpers/servers.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { until } from '../test/helpers/servers/servers.ts';
 import { median, milliseconds, type Row, rounds } from './measure.ts';
 import { watchReplies } from './pause-watch.ts';
 import { type PlainEngine, type PlainServer, startPlain } from './plain-server.ts';

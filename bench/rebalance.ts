@@ -1,8 +1,9 @@
 /** Compares a rebalance with redis-cli: three masters with 300,000 keys, and three new ones without slots. */
-import type { TestEngine } from '../test/helpers/engines.ts';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { redisCli } from '../test/helpers/run.ts';
-import { type Servers, startServers } from '../test/helpers/servers.ts';
+
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { redisCli } from '../test/helpers/programs/run.ts';
+import type { TestEngine } from '../test/helpers/servers/engines.ts';
+import { type Servers, startServers } from '../test/helpers/servers/servers.ts';
 import { expectFilled, fillSlots, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, type Row, rounds, timeCommand } from './measure.ts';
 import { pauseRow, watchPauses } from './pause-watch.ts';

@@ -4,8 +4,8 @@
  */
 import { dirname, join } from 'node:path';
 import { SLOT_COUNT } from '../src/protocol/slots/key-slot.ts';
-import { programOf } from '../test/helpers/engines.ts';
-import { slotTags } from '../test/helpers/slot-tags.ts';
+import { slotTags } from '../test/helpers/data/slot-tags.ts';
+import { programOf } from '../test/helpers/servers/engines.ts';
 import { expectFilled, idsOf, untilAgreed } from './clusters.ts';
 import { fasterRow, median, milliseconds, type Row, timeCommand } from './measure.ts';
 import { watchReplies } from './pause-watch.ts';

@@ -2,8 +2,8 @@
  * Compares a full synchronisation of a million small keys with redis-server: its duration, the longest pause of a
  * client of the master, and the memory that the master needs for it.
  */
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { until } from '../test/helpers/servers.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { until } from '../test/helpers/servers/servers.ts';
 import { median, milliseconds, type Row, rounds } from './measure.ts';
 import { watchReplies } from './pause-watch.ts';
 import { type PlainEngine, type PlainServer, startPlain } from './plain-server.ts';

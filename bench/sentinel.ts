@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { trib } from '../test/helpers/run.ts';
-import { until } from '../test/helpers/servers.ts';
+import { trib } from '../test/helpers/programs/run.ts';
+import { until } from '../test/helpers/servers/servers.ts';
 import { median, milliseconds, type Row } from './measure.ts';
 
 const downAfterMs = 1000;

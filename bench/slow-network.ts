@@ -1,8 +1,8 @@
 /** Compares a reshard over a slow network, which is simulated by a proxy that delays requests to every node. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { RawConnection } from '../test/helpers/raw-connection.ts';
-import { type Servers, startServers } from '../test/helpers/servers.ts';
+import { RawConnection } from '../test/helpers/clients/raw-connection.ts';
+import { type Servers, startServers } from '../test/helpers/servers/servers.ts';
 import { expectFilled, fillSlots, migrateMs, untilAgreed, untilOk } from './clusters.ts';
 import { fasterRow, median, migrateRow, type Row, rounds, timeCommand } from './measure.ts';
 import { pauseRow, watchPauses } from './pause-watch.ts';

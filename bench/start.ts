@@ -1,5 +1,5 @@
 /** Measures how long trib takes to start and to create a cluster. */
-import { startServers, until } from '../test/helpers/servers.ts';
+import { startServers, until } from '../test/helpers/servers/servers.ts';
 import { untilOk } from './clusters.ts';
 import { aboveRow, fasterRow, median, type Row, rounds, timeAlternately, timeCommand } from './measure.ts';
 

@@ -1,7 +1,7 @@
 /** Compares ways to get a cluster of 3+3 nodes for a test: in its process, by trib up, and by redis-servers. */
 import { startCluster } from '../src/testing/index.ts';
-import { trib } from '../test/helpers/run.ts';
-import { startServers } from '../test/helpers/servers.ts';
+import { trib } from '../test/helpers/programs/run.ts';
+import { startServers } from '../test/helpers/servers/servers.ts';
 import { untilOk } from './clusters.ts';
 import { median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 

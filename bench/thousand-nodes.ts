@@ -1,5 +1,5 @@
 /** Measures commands on a cluster of 1000 nodes, which one process plays. */
-import { startFarm } from '../test/helpers/farm.ts';
+import { startFarm } from '../test/helpers/servers/farm.ts';
 import { fasterRow, type Row, timeAlternately } from './measure.ts';
 
 const trib = [process.execPath, 'bin/run.js'] as const;

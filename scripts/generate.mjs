@@ -68,7 +68,7 @@ function commandSection({ id, summary, description, usage, examples, flags }, co
     .join('\n\n');
 }
 
-/** Names the servers on which test/helpers/engines.ts runs the tests. */
+/** Names the servers on which test/helpers/servers/engines.ts runs the tests. */
 function testedServers() {
   const titles = JSON.parse(readFileSync(fileURLToPath(new URL('servers.json', import.meta.url)), 'utf8'));
   return Object.values(titles).join(', ');

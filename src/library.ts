@@ -1,8 +1,6 @@
 /** Lets callers of the library write seeds as on the command line. */
 
 import { tlsSettings } from './client/tls.ts';
-import type { TribEvent } from './execute/events.ts';
-import type { SeededOptions } from './execute/options.ts';
 import { addNode as runAddNode } from './operations/add-node/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
 import { call as runCall } from './operations/call/run.ts';
@@ -19,6 +17,8 @@ import { restore as runRestore } from './operations/restore/run.ts';
 import { setTimeoutOfNodes as runSetTimeoutOfNodes } from './operations/set-timeout/run.ts';
 import { wait as runWait } from './operations/wait/run.ts';
 import { type Address, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
+import type { TribEvent } from './runtime/events.ts';
+import type { SeededOptions } from './runtime/options.ts';
 
 type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
 

@@ -18,7 +18,7 @@ import { type TlsFlags, tlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** Values of `outputFlags`. */
-export interface OutputFlags {
+interface OutputFlags {
   readonly json: boolean;
   readonly events: boolean;
   readonly 'no-color': boolean;
@@ -31,7 +31,7 @@ export const outputFlags = {
 };
 
 /** Values of `passwordFlags`. */
-export interface PasswordFlags {
+interface PasswordFlags {
   readonly pass?: string | undefined;
   readonly user?: string | undefined;
   readonly askpass: boolean;
@@ -52,11 +52,11 @@ export const passwordFlags = {
 };
 
 /** Values of `connectFlags`. */
-export interface ConnectFlags {
+interface ConnectFlags {
   readonly 'connect-timeout'?: number | undefined;
 }
 
-export const connectFlags = {
+const connectFlags = {
   'connect-timeout': decimalNumber({
     summary: 'Maximum time to connect to a node; 0: the limit of the system.',
     helpGroup: 'GLOBAL',

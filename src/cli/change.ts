@@ -1,7 +1,7 @@
 /** Runs a command that changes a cluster: shows the plan, asks for confirmation and starts the operation. */
 
-import type { TribEvent } from '../execute/events.ts';
-import type { OperationOptions } from '../execute/options.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import type { OperationOptions } from '../runtime/options.ts';
 import { Asker } from './ask.ts';
 import { approvesAll } from './environment.ts';
 import { play } from './play.ts';

@@ -4,7 +4,7 @@
  * process at once.
  */
 import { exitCodes } from '../core/errors.ts';
-import type { TribEvent } from '../execute/events.ts';
+import type { TribEvent } from '../runtime/events.ts';
 
 /** 129 is the usual exit code for SIGHUP, which arrives when the terminal is closed. */
 const codes = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: 129 } as const;

@@ -4,11 +4,11 @@
  */
 import { systemClock, type Timer } from '../core/clock.ts';
 import { isInForeground } from '../core/platform.ts';
-import type { TribEvent } from '../execute/events.ts';
-import { notesForServers, pacedSteps } from '../execute/jobs/job.ts';
-import type { PaceChange } from '../execute/jobs/messages.ts';
-import { RateMeter } from '../execute/jobs/rate-meter.ts';
-import type { Pace, PaceLimits } from '../execute/migrate/pace.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { notesForServers, pacedSteps } from '../runtime/jobs/job.ts';
+import type { PaceChange } from '../runtime/jobs/messages.ts';
+import { RateMeter } from '../runtime/jobs/rate-meter.ts';
+import type { Pace, PaceLimits } from '../runtime/pace.ts';
 
 /** Signals that the terminal driver does not send in raw mode. */
 const signals: Readonly<Record<string, NodeJS.Signals>> = {
@@ -21,7 +21,7 @@ const arrowStart = '\x1b[';
 
 /** 1, 2, 5, 10, ... */
 const steps = Array.from({ length: 7 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
-const mostKeysPerSecond = 1_000_000;
+const maxKeysPerSecond = 1_000_000;
 const longestPauseMs = 10_000;
 
 /** Short moves end before the hint appears. */
@@ -128,7 +128,7 @@ export function changeFor(key: string, limits: PaceLimits, measured: number): Pa
     case '+':
     case '=':
     case '\x1b[A':
-      return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, mostKeysPerSecond) };
+      return { keysPerSecond: keysPerSecond === null ? null : above(keysPerSecond, maxKeysPerSecond) };
     case '-':
     case '_':
     case '\x1b[B':

@@ -5,10 +5,10 @@
 
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
-import type { Finished, TribEvent } from '../execute/events.ts';
-import { Pace } from '../execute/migrate/pace.ts';
-import type { OperationOptions } from '../execute/options.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Finished, TribEvent } from '../runtime/events.ts';
+import type { OperationOptions } from '../runtime/options.ts';
+import { Pace } from '../runtime/pace.ts';
 import { surviveDeadOutput } from './dead-output.ts';
 import { Interrupts } from './interrupts.ts';
 import { Journal } from './journal.ts';

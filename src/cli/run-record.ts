@@ -1,10 +1,10 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
-import type { Finished, TribEvent } from '../execute/events.ts';
-import { KeysDiffer } from '../execute/keys-differ.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Finished, TribEvent } from '../runtime/events.ts';
+import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { SOURCE_PASSWORD } from './environment.ts';
 import { goOnCommand, slotsLeft, stepsLeft } from './go-on.ts';
 import type { Journal } from './journal.ts';

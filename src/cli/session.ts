@@ -47,7 +47,7 @@ export interface SessionOptions {
 
 const usualWidth = 80;
 /** Output is never laid out for fewer columns. */
-const leastWidth = 40;
+const minWidth = 40;
 
 export function processSession({ mode, colour, ...access }: SessionOptions): Session {
   const { stdin, stdout, stderr, env } = process;
@@ -60,7 +60,7 @@ export function processSession({ mode, colour, ...access }: SessionOptions): Ses
     canAsk: hasTerminal && stdin.isTTY === true,
     paint: paintFor(isTerminal, colour, env),
     signs: signsFor(env),
-    width: Math.max(leastWidth, stdout.columns || usualWidth),
+    width: Math.max(minWidth, stdout.columns || usualWidth),
     ...access,
     write: (text) => {
       // Thousands of slots may change owners at once: buffer their lines into one write. Not on a terminal, where the

@@ -5,7 +5,7 @@
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
-export type Arg = string | Buffer | number;
+type Arg = string | Buffer | number;
 export type Command = readonly Arg[];
 
 /** Bulk and simple strings are Buffers. Inside arrays and pipelines, errors are values and not thrown. */
@@ -29,9 +29,9 @@ export class ConnectionLost extends TribError {
 }
 
 /** Arguments up to this length are joined as text: a write to a Buffer for each would cost more than the extra copy. */
-const mostJoinedBytes = 1024;
+const maxJoinedBytes = 1024;
 /** Keeps the joined text far below the longest string of V8. */
-const mostTextBytes = 1 << 20;
+const maxTextBytes = 1 << 20;
 const nonAscii = /[\u0080-\uffff]/;
 
 /** Encodes all commands into one buffer, for a single write. */
@@ -42,7 +42,7 @@ export function encodeCommands(commands: readonly Command[]): Buffer {
     text += `*${command.length}\r\n`;
     for (const arg of command) {
       const bytes = bytesOf(arg);
-      if (bytes.length <= mostJoinedBytes && text.length < mostTextBytes) {
+      if (bytes.length <= maxJoinedBytes && text.length < maxTextBytes) {
         text += `$${bytes.length}\r\n${typeof bytes === 'string' ? bytes : bytes.latin1Slice()}\r\n`;
       } else {
         parts.push(Buffer.from(`${text}$${bytes.length}\r\n`, 'latin1'));

@@ -10,7 +10,7 @@ import { type Address, type Credentials, formatAddress } from '../protocol/text/
 import { parseInfo } from '../protocol/text/info.ts';
 import {
   hasNoSuchDatabase,
-  hasNoUsers,
+  isAuthArityError,
   isSentinelInfo,
   needsNoPassword,
 } from '../protocol/text/server-replies.ts';
@@ -234,7 +234,7 @@ export class NodeClient {
     const [info] = await connection.send([['INFO', 'server']], timeoutMs);
     if (Buffer.isBuffer(info) && isSentinelInfo(parseInfo(info.toString()))) return;
     connection.close();
-    if (username !== undefined && hasNoUsers(reply.message)) {
+    if (username !== undefined && isAuthArityError(reply.message)) {
       throw new TribError(
         'auth',
         `${formatAddress(this.address)} has no users: it is older than Redis 6.0.`,

@@ -142,7 +142,7 @@ export function sharesZone(a: LayoutNode, b: LayoutNode): boolean {
   return a.zone !== undefined && a.zone === b.zone;
 }
 
-export function sharesHost(a: LayoutNode, b: LayoutNode): boolean {
+function sharesHost(a: LayoutNode, b: LayoutNode): boolean {
   return a.address.host === b.address.host;
 }
 

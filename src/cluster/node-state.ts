@@ -56,7 +56,7 @@ export function peerConnectedTo(topology: Topology, { id }: ClusterNode): NodeVi
 }
 
 /** The outsider at the address of a member. Replicas keep the address of their master after the bus has dropped it. */
-export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefined {
+function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefined {
   const addresses = [
     node.address,
     ...replicasOf(topology, node.id).flatMap(({ view }) => view?.replication.source ?? []),

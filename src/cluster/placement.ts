@@ -15,7 +15,7 @@ export interface Placeable {
   readonly address: Address;
 }
 
-export interface MasterPlace<Node> {
+interface MasterPlace<Node> {
   readonly node: Node;
   readonly slots: SlotRange;
 }

@@ -32,7 +32,7 @@ import {
   viewsOf,
 } from './topology.ts';
 
-export type Decision =
+type Decision =
   /** A replica replaces its master. */
   | { readonly action: 'promote'; readonly heir: ClusterNode; readonly master: ClusterNode }
   /** A node that has the keys, but is no replica of their master, becomes the master. */
@@ -55,7 +55,7 @@ export interface Outage {
 }
 
 /** A replica that follows a replica, an old ID or an unknown node, and the master that it is to follow. */
-export interface Rehoming {
+interface Rehoming {
   readonly replica: ClusterNode;
   readonly master: ClusterNode;
 }

@@ -7,7 +7,7 @@ import { connectedGroups } from './separation.ts';
 import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
 
 /** Two masters that claim the same slots and do not exchange their claims. */
-export interface Rivals {
+interface Rivals {
   readonly winner: ClusterNode;
   /** Deletes its keys of the slots when it learns of the winner's claim. */
   readonly loser: ClusterNode;

@@ -1,6 +1,6 @@
 /**
  * Combines the topology with the number of keys that each master holds in doubtful slots, and finds those slots.
- * Pure: execute/slot-facts.ts queries the nodes.
+ * Pure: survey/slot-facts.ts queries the nodes.
  */
 
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';

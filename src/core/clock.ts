@@ -1,6 +1,6 @@
 /**
  * Provides the time and timers through the Clock interface, so that the same code runs in real time and in
- * simulations. Only files that serve the terminal (the layer cli of test/house/layers.ts) may also call Date.now and
+ * simulations. Only files that serve the terminal (test/house/folders.ts) may also call Date.now and
  * setTimeout.
  */
 

@@ -10,14 +10,14 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../cluster/topology.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { jobsChannel } from '../execute/jobs/messages.ts';
-import { jobsRunning, otherSlotJobs } from '../execute/jobs/refuse-beside-jobs.ts';
-import type { Tools } from '../execute/options.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { kindOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseClients } from '../protocol/text/client-list.ts';
-import { kindOf } from '../steps/kinds.ts';
+import { jobsChannel } from '../runtime/jobs/messages.ts';
+import { jobsRunning, otherSlotJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
+import type { Tools } from '../runtime/options.ts';
 
 /** Servers close idle connections after their `timeout`, which is at least a second. */
 const renewEveryMs = 500;

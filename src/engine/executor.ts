@@ -4,51 +4,51 @@
  */
 
 import { TribError } from '../core/errors.ts';
-import { channel } from '../execute/channel.ts';
-import { Interrupted, type StepContext } from '../execute/context.ts';
-import type { TribEvent } from '../execute/events.ts';
-import { KeysDiffer } from '../execute/keys-differ.ts';
-import { sideBySide } from '../execute/side-by-side.ts';
-import { TemporarySettings } from '../execute/temporary-settings.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { GatherKeys, MoveSlots, Plan, Step } from '../plan/plan.ts';
-import { activateMasters } from '../steps/activate-masters/run.ts';
-import { adopt } from '../steps/adopt/run.ts';
-import { assignSlots } from '../steps/assign-slots/run.ts';
-import { cancelMigration } from '../steps/cancel-migration/run.ts';
+import type { StepOf } from '../plan/steps/kinds.ts';
+import { channel } from '../runtime/channel.ts';
+import { Interrupted, type StepContext } from '../runtime/context.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { TemporarySettings } from '../runtime/temporary-settings.ts';
+import { activateMasters } from '../steps/activate-masters.ts';
+import { adopt } from '../steps/adopt.ts';
+import { assignSlots } from '../steps/assign-slots.ts';
+import { cancelMigration } from '../steps/cancel-migration.ts';
 import { announceSlots } from '../steps/claims/announce.ts';
 import { dropClaim, takeSlots } from '../steps/claims/run.ts';
-import { copyFunctions, copyLibraries } from '../steps/copy-functions/run.ts';
+import { copyFunctions, copyLibraries } from '../steps/copy-functions.ts';
 import { failover, takeOver } from '../steps/failover/run.ts';
-import { forget } from '../steps/forget/run.ts';
-import { gatherKeys } from '../steps/gather-keys/run.ts';
+import { forget } from '../steps/forget.ts';
+import { gatherKeys } from '../steps/gather-keys.ts';
 import { importKeys } from '../steps/import-keys/run.ts';
-import { join } from '../steps/join/run.ts';
-import type { StepOf } from '../steps/kinds.ts';
+import { join } from '../steps/join.ts';
 import { meet } from '../steps/meet/run.ts';
 import { waitJoined } from '../steps/meet/wait-joined.ts';
 import { moveSlots } from '../steps/move-slots/run.ts';
-import { closeOnReplica, closeSlots, openSlotsBetween } from '../steps/open-slots/run.ts';
-import { reconnect } from '../steps/reconnect/run.ts';
-import { release } from '../steps/release/run.ts';
-import { replicaFailover } from '../steps/replica-failover/run.ts';
-import { replicaMigration } from '../steps/replica-migration/run.ts';
-import { replicate } from '../steps/replicate/run.ts';
-import { reset } from '../steps/reset/run.ts';
+import { closeOnReplica, closeSlots, openSlotsBetween } from '../steps/open-slots.ts';
+import { reconnect } from '../steps/reconnect.ts';
+import { release } from '../steps/release.ts';
+import { replicaFailover } from '../steps/replica-failover.ts';
+import { replicaMigration } from '../steps/replica-migration.ts';
+import { replicate } from '../steps/replicate.ts';
+import { reset } from '../steps/reset.ts';
 import { loadFunctions } from '../steps/restore-files/load-functions.ts';
 import { restoreFiles } from '../steps/restore-files/run.ts';
-import { rollBack } from '../steps/roll-back/run.ts';
-import { setConfigEpoch } from '../steps/set-config-epoch/run.ts';
-import { setNodeTimeout } from '../steps/set-node-timeout/run.ts';
-import { waitReplicaSync } from '../steps/wait-replica-sync/run.ts';
+import { rollBack } from '../steps/roll-back.ts';
+import { setConfigEpoch } from '../steps/set-config-epoch.ts';
+import { setNodeTimeout } from '../steps/set-node-timeout.ts';
+import { waitReplicaSync } from '../steps/wait-replica-sync.ts';
 import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
+import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
+import { runConcurrently } from './side-by-side.ts';
 
 type Outcome = 'done' | 'already';
 
 /** Limit for one step. */
-const mostFailovers = 5;
+const maxFailovers = 5;
 
 /**
  * Yields events. When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are
@@ -118,7 +118,7 @@ async function runGroup(
     return [];
   };
   const running = isPaired(steps)
-    ? sideBySide(
+    ? runConcurrently(
         steps,
         (step, turn) => announce(step, (now) => runPaired(now as PairedStep, { ...context, turn })),
         context,
@@ -155,7 +155,7 @@ async function throughFailovers(
     try {
       return await work(current);
     } catch (error) {
-      if (!(error instanceof TribError) || error instanceof KeysDiffer || failovers === mostFailovers)
+      if (!(error instanceof TribError) || error instanceof KeysDiffer || failovers === maxFailovers)
         throw error;
       const next: Step | undefined = await masters.followFailure(current, context);
       if (next === undefined) return 'done';

@@ -6,16 +6,16 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { delay } from '../core/clock.ts';
-import { clusterNodes, isMaster, ownLineOf } from '../execute/cluster-nodes.ts';
-import type { Failovers, StepContext } from '../execute/context.ts';
-import { surveyAfterElections } from '../execute/elections.ts';
-import type { TribEvent } from '../execute/events.ts';
-import { survey } from '../execute/survey.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Step } from '../plan/plan.ts';
 import { type Shard, shardsIn } from '../plan/shards.ts';
+import { mastersIn } from '../plan/steps/kinds.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
-import { mastersIn } from '../steps/kinds.ts';
+import type { Failovers, StepContext } from '../runtime/context.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { clusterNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { survey } from '../survey/survey.ts';
+import { surveyAfterElections } from './elections.ts';
 
 /** A node that hangs counts as unreachable. */
 const answerTimeoutMs = 1000;
@@ -98,7 +98,7 @@ export class MasterTracker implements Failovers {
 
   async #allStand(step: Step): Promise<boolean> {
     const stands = async (master: NodeRef): Promise<boolean> => {
-      const own = ownLineOf(await this.#askLines(master));
+      const own = ownLineOf(await this.#fetchNodes(master));
       return own?.id === master.id && isMaster(own);
     };
     return !(await Promise.all(mastersIn(step).map(stands))).includes(false);
@@ -107,7 +107,7 @@ export class MasterTracker implements Failovers {
   /** True if another member of the shard of one of the step's masters says that it has that master's slots now. */
   async #isReplaced(step: Step): Promise<boolean> {
     const hasReplaced = async (member: NodeRef, master: NodeRef): Promise<boolean> => {
-      const lines = await this.#askLines(member);
+      const lines = await this.#fetchNodes(member);
       const [own, former] = [ownLineOf(lines), lines.find(({ id }) => id === master.id)];
       return (
         isMaster(own) &&
@@ -127,7 +127,7 @@ export class MasterTracker implements Failovers {
   }
 
   /** Empty if the node does not answer. */
-  async #askLines({ address }: NodeRef): Promise<NodeLine[]> {
+  async #fetchNodes({ address }: NodeRef): Promise<NodeLine[]> {
     const asking = this.#pool.at(address).call(clusterNodes, { timeoutMs: answerTimeoutMs });
     return parseNodes(String(await asking.catch(() => '')));
   }

@@ -5,12 +5,12 @@
  */
 
 import type { Topology } from '../cluster/topology.ts';
-import type { Finished, TribEvent } from '../execute/events.ts';
-import { Guards } from '../execute/guards/guards.ts';
-import { refuseBesideJobs } from '../execute/jobs/refuse-beside-jobs.ts';
-import { type OperationOptions, stepContext, type Tools } from '../execute/options.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
+import type { Finished, TribEvent } from '../runtime/events.ts';
+import { Guards } from '../runtime/guards/guards.ts';
+import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
+import { type OperationOptions, stepContext, type Tools } from '../runtime/options.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';

@@ -11,12 +11,12 @@ import {
   type Topology,
 } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
-import type { TribEvent } from '../execute/events.ts';
-import { askNode } from '../execute/survey.ts';
-import { silenceOf, withKeysBySlot } from '../execute/survey-outage.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
+import { askNode } from '../survey/survey.ts';
 
 const replyTimeoutMs = 5000;
 /** For nodes that did not answer before: an outage must not last longer because of them. */

@@ -1,13 +1,13 @@
 /** Runs an operation with its own connections, and ends it properly however its caller stops. */
 import type { Topology } from '../cluster/topology.ts';
 import { systemRandom } from '../core/random.ts';
-import type { TribEvent } from '../execute/events.ts';
-import { Job } from '../execute/jobs/job.ts';
-import { withPaceChanges } from '../execute/jobs/pace-events.ts';
-import { nameJobsIn } from '../execute/jobs/refuse-beside-jobs.ts';
-import { Pace } from '../execute/migrate/pace.ts';
-import { openPool } from '../execute/open-pool.ts';
-import type { OperationOptions, Tools } from '../execute/options.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { Job } from '../runtime/jobs/job.ts';
+import { withPaceChanges } from '../runtime/jobs/pace-events.ts';
+import { nameJobsIn } from '../runtime/jobs/refuse-beside-jobs.ts';
+import { openPool } from '../runtime/open-pool.ts';
+import type { OperationOptions, Tools } from '../runtime/options.ts';
+import { Pace } from '../runtime/pace.ts';
 
 /**
  * A caller that leaves its loop interrupts the operation as Ctrl-C does: before the first change it ends at once;

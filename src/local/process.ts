@@ -200,7 +200,7 @@ function stateOf(
 }
 
 /** Returns the last three lines of a node's log as one line. */
-export function lastLogLines(dir: string): string {
+function lastLogLines(dir: string): string {
   try {
     const lines = readFileSync(join(dir, LOG_FILE), 'utf8').trim().split('\n');
     return lines.slice(-3).join(' | ') || 'it logged nothing';

@@ -35,7 +35,7 @@ export interface StartRequest {
   readonly formed?: ((ports: readonly number[]) => ReadonlyMap<number, string>) | undefined;
 }
 
-export interface ConfigFile {
+interface ConfigFile {
   readonly text: (port: number) => string;
   readonly isSentinel: boolean;
 }

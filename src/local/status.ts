@@ -6,17 +6,17 @@ import { type Finding, findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Clock, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { survey } from '../execute/survey.ts';
-import { surveyGroup } from '../execute/survey-sentinels.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { Group } from '../sentinel/group.ts';
 import { findGroupProblems, type GroupFinding, hasGroupErrors } from '../sentinel/health.ts';
+import { surveyGroup } from '../survey/sentinels.ts';
+import { survey } from '../survey/survey.ts';
 import { credentialsFor } from './password.ts';
 import { isRunning } from './process.ts';
 import { type LocalCluster, type LocalNode, readState } from './state.ts';
 import { readTls, tlsFilesOf } from './tls.ts';
 
-export interface CheckedGroup {
+interface CheckedGroup {
   readonly group: Group;
   readonly findings: readonly GroupFinding[];
 }

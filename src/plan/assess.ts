@@ -7,9 +7,9 @@ import { findProblems } from '../cluster/health.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { kindOf } from '../steps/kinds.ts';
 import { whyNotMoved } from './obstacles.ts';
 import { type NodeRef, nameOfRef, type Plan, type PlanOperation, type Step } from './plan.ts';
+import { kindOf } from './steps/kinds.ts';
 
 /**
  * Operations that may run although the cluster has problems, since they repair them. (replace-node: other nodes do

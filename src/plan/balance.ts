@@ -9,9 +9,9 @@ import { openBetween } from '../cluster/open-slots.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Transfer } from '../steps/move-slots/plan.ts';
 import { moveHotSlots } from './hot-slots.ts';
 import { loadOf, pickSlots, type SlotLoads, tolerance } from './pick-slots.ts';
+import type { Transfer } from './steps/move-slots.ts';
 
 export interface Weighted {
   readonly node: ClusterNode;
@@ -20,7 +20,7 @@ export interface Weighted {
 }
 
 /** Load of one master before and after, in slots, keys or bytes. */
-export interface Share {
+interface Share {
   readonly node: ClusterNode;
   readonly weight: number;
   readonly before: number;

@@ -13,11 +13,11 @@ import {
 } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
-import { followStep, mastersIn, type Step } from '../steps/kinds.ts';
-import type { Replicate } from '../steps/replicate/plan.ts';
-import type { NodeRef } from '../steps/step-kind.ts';
 import type { Plan } from './plan.ts';
 import { masterNow, ownsSlots, shardsIn } from './shards.ts';
+import { followStep, mastersIn, type Step } from './steps/kinds.ts';
+import type { Replicate } from './steps/replicate.ts';
+import type { NodeRef } from './steps/step-kind.ts';
 
 /** A replica that replaced a master which the plan names. */
 export interface Succession {

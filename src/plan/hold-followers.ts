@@ -9,9 +9,9 @@
  */
 import { countSlots, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Step } from '../steps/kinds.ts';
-import { type NodeRef, refTo } from '../steps/step-kind.ts';
 import type { Plan } from './plan.ts';
+import type { Step } from './steps/kinds.ts';
+import { type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Nodes that become replicas in another shard by this plan, whatever their present role. */
 export function newFollowers({ operation, steps }: Plan, topology: Topology): NodeRef[] {

@@ -13,7 +13,7 @@ export interface Loaded {
 }
 
 /** A slot is hot if this many like it would balance two masters. */
-const mostToEven = 50;
+const maxToEven = 50;
 
 /**
  * Moves slots from givers to takers until no master is above its share or no hot slot helps. `move` updates the loads
@@ -64,7 +64,7 @@ function bestSlot(source: Loaded, target: Loaded, loads: SlotLoads): number | un
   let best: { readonly slot: number; readonly gain: number } | undefined;
   for (const slot of source.own) {
     const load = loadOf(loads, slot);
-    if (load * mostToEven < ideal || load <= 0) continue;
+    if (load * maxToEven < ideal || load <= 0) continue;
     const after = Math.max((source.load - load) / source.expected, (target.load + load) / target.expected);
     const gain = before - after;
     // A slot hotter than a whole share would only move the problem.

@@ -3,7 +3,7 @@ import { type Finding, findProblems } from '../cluster/health.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Transfer } from '../steps/move-slots/plan.ts';
+import type { Transfer } from './steps/move-slots.ts';
 
 /** The ends of a move of slots. */
 export type Move = Pick<Transfer, 'source' | 'target'>;

@@ -2,8 +2,6 @@
 import * as v from 'valibot';
 import { integer } from '../core/schema.ts';
 import { isSlot } from '../protocol/slots/slot-set.ts';
-import { failoverWays } from '../steps/failover/plan.ts';
-import type { Step, StepOf } from '../steps/kinds.ts';
 import {
   balanceUnits,
   bigKeysPolicies,
@@ -14,6 +12,8 @@ import {
   type Plan,
   planOperations,
 } from './plan.ts';
+import { failoverWays } from './steps/failover.ts';
+import type { Step, StepOf } from './steps/kinds.ts';
 
 /** A schema for every field, the optional ones too: parsing drops a field that has none. */
 type Entries<T> = { [Field in Exclude<keyof T, 'kind'>]: v.GenericSchema<unknown, T[Field]> };

@@ -4,23 +4,23 @@
  */
 import type { AntiAffinity } from '../cluster/placement.ts';
 import type { Address } from '../protocol/text/addresses.ts';
-import type { Step } from '../steps/kinds.ts';
-import type { NodeRef } from '../steps/step-kind.ts';
 import type { Shard } from './shards.ts';
+import type { Step } from './steps/kinds.ts';
+import type { NodeRef } from './steps/step-kind.ts';
 
-export type { AssignSlots } from '../steps/assign-slots/plan.ts';
-export type { AnnounceSlots, DropClaim, TakeSlots } from '../steps/claims/plan.ts';
-export type { GatherKeys } from '../steps/gather-keys/plan.ts';
-export type { ImportKeys } from '../steps/import-keys/plan.ts';
-export { describeStep, type Step } from '../steps/kinds.ts';
-export type { Meet, WaitJoined } from '../steps/meet/plan.ts';
-export type { MoveSlots } from '../steps/move-slots/plan.ts';
-export type { CloseOnReplica, CloseSlots, OpenSlots } from '../steps/open-slots/plan.ts';
-export type { Replicate } from '../steps/replicate/plan.ts';
-export type { LoadFunctions, RestoreFiles } from '../steps/restore-files/plan.ts';
-export type { SetConfigEpoch } from '../steps/set-config-epoch/plan.ts';
-export { type NodeRef, nameOfRef, refTo } from '../steps/step-kind.ts';
-export type { WaitAgreement, WaitServing } from '../steps/waits/plan.ts';
+export type { AssignSlots } from './steps/assign-slots.ts';
+export type { AnnounceSlots, DropClaim, TakeSlots } from './steps/claims.ts';
+export type { GatherKeys } from './steps/gather-keys.ts';
+export type { ImportKeys } from './steps/import-keys.ts';
+export { describeStep, type Step } from './steps/kinds.ts';
+export type { Meet, WaitJoined } from './steps/meet.ts';
+export type { MoveSlots } from './steps/move-slots.ts';
+export type { CloseOnReplica, CloseSlots, OpenSlots } from './steps/open-slots.ts';
+export type { Replicate } from './steps/replicate.ts';
+export type { RestoreFiles } from './steps/restore-files.ts';
+export type { SetConfigEpoch } from './steps/set-config-epoch.ts';
+export { type NodeRef, nameOfRef, refTo } from './steps/step-kind.ts';
+export type { WaitAgreement, WaitServing } from './steps/waits.ts';
 
 export const PLAN_VERSION = 2;
 
@@ -132,7 +132,7 @@ export const balanceUnits = ['slots', 'keys', 'memory', 'cpu', 'network'] as con
 export type BalanceUnit = (typeof balanceUnits)[number];
 
 /** Load measured over a short time: CPU time in us per second, traffic in bytes per second. */
-export const loadUnits = ['cpu', 'network'] as const;
+const loadUnits = ['cpu', 'network'] as const;
 export type LoadUnit = (typeof loadUnits)[number];
 
 export function isLoadUnit(unit: BalanceUnit): unit is LoadUnit {

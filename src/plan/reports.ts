@@ -1,4 +1,5 @@
-/** Defines what trib reports about a plan: the preflight before its first change, and the account after its last. */
+/** Defines what trib reports as data: the preflight and the account of a plan, and differences from a topology file. */
+import type { Address } from '../protocol/text/addresses.ts';
 
 export interface Preflight {
   readonly results: readonly RuleResult[];
@@ -36,4 +37,30 @@ export interface Account {
   readonly leftOnSource: number | null;
   /** Escaped names of keys that were in flight when their target failed, and that the cluster does not have. */
   readonly missing: readonly string[];
+}
+
+export type DifferenceKind =
+  /** A node of the layout is not in the cluster. */
+  | 'missing'
+  /** A node of the cluster is not in the layout. */
+  | 'extra'
+  /** The node is in the cluster but does not answer. */
+  | 'unreachable'
+  | 'role'
+  /** The node is a replica of another master. */
+  | 'master'
+  /** The node has more or fewer slots than its weight requires. */
+  | 'slots';
+
+export interface Difference {
+  readonly kind: DifferenceKind;
+  readonly node: Address;
+  /** A sentence. */
+  readonly message: string;
+}
+
+export interface Comparison {
+  readonly differences: readonly Difference[];
+  /** Weak points of the layout itself: a sentence each. */
+  readonly notes: readonly string[];
 }

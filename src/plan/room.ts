@@ -2,9 +2,9 @@
 import type { Memory } from '../cluster/memory.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Transfer } from '../steps/move-slots/plan.ts';
 import type { Weighted } from './balance.ts';
 import { loadOf, pickSlots, type SlotLoads } from './pick-slots.ts';
+import type { Transfer } from './steps/move-slots.ts';
 
 export interface Room {
   /** By ID of the master. */

@@ -10,9 +10,9 @@ import {
   slotOwners,
   type Topology,
 } from '../cluster/topology.ts';
-import { mastersIn } from '../steps/kinds.ts';
-import { type NodeRef, refTo } from '../steps/step-kind.ts';
 import type { Plan } from './plan.ts';
+import { mastersIn } from './steps/kinds.ts';
+import { type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** A master and its replicas when the plan was made. */
 export interface Shard {

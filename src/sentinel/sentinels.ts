@@ -43,7 +43,7 @@ export function majorityOf(voters: number): number {
 }
 
 /** How to make Sentinels and replicas that are gone for good forgotten. */
-export function resetCure({ sentinels }: Group, name: string): string {
+export function resetRemedy({ sentinels }: Group, name: string): string {
   const [first] = sentinels.filter(({ view }) => view !== undefined);
   const { host, port } = first?.address ?? { host: 'HOST', port: 26379 };
   return `If it is gone for good, reset the Sentinels one after another, 30 s apart: \`redis-cli -h ${host} -p ${port} sentinel reset ${name}\`.`;
@@ -64,7 +64,7 @@ function votes(group: Group, { name }: WatchedMaster): GroupFinding[] {
       master: name,
       message: `Only ${watchers.length} of ${voters} Sentinels of ${name} ${verb}. No replica can be promoted: that takes ${majority}.`,
       nodes: watchers.map(({ sentinel }) => nameOf(sentinel)),
-      cure: `Start the other Sentinels. ${resetCure(group, name)}`,
+      cure: `Start the other Sentinels. ${resetRemedy(group, name)}`,
     });
   }
   // Without a majority, a quorum above the number of Sentinels is the only further cause.
@@ -184,7 +184,7 @@ function stale(group: Group, { name }: WatchedMaster): GroupFinding[] {
         master: name,
         message: `Sentinel ${nameOf(sentinel)} ${reason}, but still counts as a voter for ${name}.`,
         nodes: [nameOf(sentinel)],
-        cure: `${sentinel.view === undefined ? 'Start it again. ' : ''}${resetCure(group, name)}`,
+        cure: `${sentinel.view === undefined ? 'Start it again. ' : ''}${resetRemedy(group, name)}`,
       },
     ];
   });

@@ -11,7 +11,7 @@ import {
   watchersOf,
 } from './group.ts';
 import type { GroupFinding, GroupFindingKind } from './health.ts';
-import { majorityOf, resetCure, votersOf } from './sentinels.ts';
+import { majorityOf, resetRemedy, votersOf } from './sentinels.ts';
 
 /** A smaller lag is normal under load. */
 const tolerableLagBytes = 1_000_000;
@@ -50,7 +50,7 @@ function isMissed({ flags, silentMs }: Pick<MasterView, 'flags' | 'silentMs'>): 
 }
 
 /** The reason without the address, which the message names already. */
-export function reasonOf({ silence = '', ...server }: Server): string {
+function reasonOf({ silence = '', ...server }: Server): string {
   const [reason = ''] = silence
     .replace(/\.$/, '')
     .split(`${nameOf(server)}: `)
@@ -162,7 +162,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
             watched,
             `${own} of ${name} does not answer (${reasonOf(replica)}).`,
             [replica],
-            `Start it again. ${resetCure(group, name)}`,
+            `Start it again. ${resetRemedy(group, name)}`,
           ),
         ]
       : [

@@ -1,6 +1,6 @@
 /** A slot that stays in the middle of its move until the test finishes or cancels it. */
 import { messageOf } from '../core/errors.ts';
-import { isNoMaster } from '../protocol/text/server-replies.ts';
+import { isNotMasterError } from '../protocol/text/server-replies.ts';
 import type { TestNode } from './node.ts';
 
 const keysPerCall = 1000;
@@ -48,7 +48,7 @@ export class HeldSlot {
       if (node.role !== 'master') continue;
       await node.call('CLUSTER', 'SETSLOT', this.slot, 'STABLE').catch((error: unknown) => {
         // A master that was restarted learns at any moment that it has a successor.
-        if (!isNoMaster(messageOf(error))) throw error;
+        if (!isNotMasterError(messageOf(error))) throw error;
       });
     }
   }

@@ -10,8 +10,8 @@ import {
   type WorkerOptions,
 } from 'bullmq';
 import { expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
-import { until } from '../helpers/servers.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 /** The hash tag keeps all keys of a queue in one slot. */
 const prefix = '{bull}';

@@ -1,9 +1,9 @@
 /** Runs ioredis the way its documentation shows, on a single server and on a cluster, with each engine. */
 import { Cluster, Redis } from 'ioredis';
 import { describe, expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
-import { until } from '../helpers/servers.ts';
-import { slotTags } from '../helpers/slot-tags.ts';
+import { slotTags } from '../helpers/data/slot-tags.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 /** Hash tag for commands with several keys. */
 const tag = '{app}';

@@ -11,8 +11,8 @@ import {
   WatchError,
 } from 'redis';
 import { describe, expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
-import { until } from '../helpers/servers.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 const tag = '{app}';
 

@@ -8,8 +8,8 @@ import {
   RateLimiterUnion,
 } from 'rate-limiter-flexible';
 import { describe, expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
-import { until } from '../helpers/servers.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 type Client = Pick<IRateLimiterRedisOptions, 'storeClient' | 'useRedisPackage'>;
 

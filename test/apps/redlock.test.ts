@@ -1,7 +1,7 @@
 /** Runs redlock the way its documentation shows, on a single server and on a cluster, with each engine. */
 import Redlock, { ExecutionError, type Lock, ResourceLockedError } from 'redlock';
 import { expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
 
 /** The hash tag keeps resources that are locked together in one slot. */
 const account = '{bank}account';

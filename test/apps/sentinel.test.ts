@@ -5,8 +5,8 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type SentinelGroup, startSentinel } from '../../src/testing/index.ts';
-import { needs } from '../helpers/engines.ts';
-import { until } from '../helpers/servers.ts';
+import { needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 /** Debian installs redis-py for its own Python, which may not be the first one on the PATH. */
 const pythonWithRedis = ['python3', '/usr/bin/python3'].find(

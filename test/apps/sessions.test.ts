@@ -6,7 +6,7 @@ import { RedisStore } from 'connect-redis';
 import express from 'express';
 import session, { type SessionData } from 'express-session';
 import { expect, it } from 'vitest';
-import { describePlaces, type Place } from '../helpers/places.ts';
+import { describePlaces, type Place } from '../helpers/servers/places.ts';
 
 declare module 'express-session' {
   interface SessionData {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { needs } from '../helpers/engines.ts';
-import { trib } from '../helpers/run.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 

@@ -8,8 +8,8 @@ import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { needs } from '../helpers/engines.ts';
-import { outputOf } from '../helpers/run.ts';
+import { outputOf } from '../helpers/programs/run.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const nodeCount = 6;

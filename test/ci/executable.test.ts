@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { until } from '../helpers/servers.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 const run = promisify(execFile);
 

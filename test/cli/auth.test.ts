@@ -2,10 +2,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
-import { describeOn, serversAnd } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { type Ran, trib } from '../helpers/run.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { type Ran, trib } from '../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { describeOn, serversAnd } from '../helpers/servers/engines.ts';
 
 const password = 'hunter2-is-secret';
 const userPassword = 'bobs-own-secret';

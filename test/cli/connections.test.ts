@@ -1,11 +1,11 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LiveCluster, startAlone, startCluster } from '../helpers/clusters.ts';
-import { describeOnRedis7, needs } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { type Ran, trib } from '../helpers/run.ts';
-import { until } from '../helpers/servers.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { type Ran, trib } from '../helpers/programs/run.ts';
+import { type LiveCluster, startAlone, startCluster } from '../helpers/servers/clusters.ts';
+import { describeOnRedis7, needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 const password = 'hunter2-is-secret';
 const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import * as commands from '../../src/operations/index.ts';
-import { trib } from '../helpers/run.ts';
+import { trib } from '../helpers/programs/run.ts';
 
 describe('trib --help', () => {
   it('every command has examples and a summary that is a sentence', () => {

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LiveCluster, startCluster } from '../helpers/clusters.ts';
-import { needs } from '../helpers/engines.ts';
-import { trib } from '../helpers/run.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const page = readFileSync(join(root, 'docs/output.md'), 'utf8');
@@ -20,7 +20,7 @@ const documented = new Map(
 
 describe('docs/output.md', () => {
   it('lists every event type with all fields', () => {
-    const source = readFileSync(join(root, 'src/execute/events.ts'), 'utf8');
+    const source = readFileSync(join(root, 'src/runtime/events.ts'), 'utf8');
     const declared = [
       ...source.matchAll(/readonly type: '([\w-]+)'(.*?)(?=\/\*\*\n? |\n {2}\| |;\n\n|\n})/gs),
     ];

@@ -3,9 +3,9 @@ import { Journal } from '../../src/cli/journal.ts';
 import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
 import { messageOf, TribError } from '../../src/core/errors.ts';
-import { KeysDiffer } from '../../src/execute/keys-differ.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
-import { clusterOf, threeMasters } from '../helpers/views.ts';
+import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
+import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
 const topology = clusterOf(threeMasters);
 const [first, second] = topology.nodes;

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { changePace, type PacedJob } from '../../src/execute/jobs/change-pace.ts';
-import type { PaceChange } from '../../src/execute/jobs/messages.ts';
-import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/clusters.ts';
-import { allEngines, describeOn, needs } from '../helpers/engines.ts';
-import { countOpenSlots, fillSlots } from '../helpers/filled-slots.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { trib } from '../helpers/run.ts';
-import { type RunningProgram, startProgram, startTrib } from '../helpers/running-program.ts';
-import { until } from '../helpers/servers.ts';
+import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
+import type { PaceChange } from '../../src/runtime/jobs/messages.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { type RunningProgram, startProgram, startTrib } from '../helpers/programs/running-program.ts';
+import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
+import { allEngines, describeOn, needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 const slots = 100;
 const keysEach = 20;

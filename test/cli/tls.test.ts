@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { Authority } from '../helpers/certificates.ts';
-import { describeOn, needs, serversAnd } from '../helpers/engines.ts';
-import { type Ran, redisCli, trib } from '../helpers/run.ts';
-import { type Servers, startServers } from '../helpers/servers.ts';
+import { type Ran, redisCli, trib } from '../helpers/programs/run.ts';
+import { Authority } from '../helpers/servers/certificates.ts';
+import { describeOn, needs, serversAnd } from '../helpers/servers/engines.ts';
+import { type Servers, startServers } from '../helpers/servers/servers.ts';
 
 const password = 'hunter2-is-secret';
 

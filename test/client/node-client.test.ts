@@ -5,7 +5,7 @@ import { type ClientOptions, defaultClientOptions, NodeClient } from '../../src/
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { Address } from '../../src/protocol/text/addresses.ts';
-import { type Script, type ScriptedServer, scriptedServer } from '../helpers/scripted-server.ts';
+import { type Script, type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 
 const closing: (() => Promise<void> | void)[] = [];
 afterEach(async () => {

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { readSnapshot } from '../../src/client/snapshot.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { type ScriptedServer, scriptedServer } from '../helpers/scripted-server.ts';
+import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 
 const mark = 'abcdefghij'.repeat(4);
 const seed = 20_251_126;

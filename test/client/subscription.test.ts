@@ -7,9 +7,9 @@ import { tlsSettings } from '../../src/client/tls.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { Authority } from '../helpers/certificates.ts';
-import { needs } from '../helpers/engines.ts';
-import { startServers, until } from '../helpers/servers.ts';
+import { Authority } from '../helpers/servers/certificates.ts';
+import { needs } from '../helpers/servers/engines.ts';
+import { startServers, until } from '../helpers/servers/servers.ts';
 
 describe('a subscription', needs('openssl'), () => {
   it('receives messages over TLS, and reports that its connection broke', async () => {

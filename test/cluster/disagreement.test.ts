@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { isPropagating } from '../../src/cluster/disagreement.ts';
-import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const others = threeAndThree.filter(({ number }) => number !== 1 && number !== 4);
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../src/cluster/health.ts';
-import { threeMasters, topologyOf, viewOf } from '../helpers/views.ts';
+import { threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 /** Findings for three masters with these settings, without the one about missing replicas. */
 function found(...settings: readonly (Readonly<Record<string, string>> | undefined)[]): string[] {

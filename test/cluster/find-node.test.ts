@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findMaster, findNode } from '../../src/cluster/find-node.ts';
-import { clusterOf, idOf, threeAndThree } from '../helpers/views.ts';
+import { clusterOf, idOf, threeAndThree } from '../helpers/fakes/views.ts';
 
 describe('findNode', () => {
   const topology = clusterOf(threeAndThree);

@@ -9,7 +9,7 @@ import {
   threeMasters,
   topologyOf,
   viewOf,
-} from '../helpers/views.ts';
+} from '../helpers/fakes/views.ts';
 
 function only(topology: Topology, kind: Finding['kind']): Finding {
   const found = findProblems(topology).filter((finding) => finding.kind === kind);

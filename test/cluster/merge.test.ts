@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { knownAddresses } from '../../src/cluster/merge.ts';
 import { nodeById, slotOwners } from '../../src/cluster/topology.ts';
-import { clusterOf, idOf, threeAndThree, threeMasters, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, threeAndThree, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 describe('mergeViews', () => {
   it('lists the seed first, then the nodes in the order of its CLUSTER NODES', () => {

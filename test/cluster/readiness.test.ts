@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { type Condition, goalsOf, missingFor } from '../../src/cluster/readiness.ts';
 import type { Topology } from '../../src/cluster/topology.ts';
-import { clusterOf, type Member, threeAndThree, threeMasters, topologyOf, viewOf } from '../helpers/views.ts';
+import {
+  clusterOf,
+  type Member,
+  threeAndThree,
+  threeMasters,
+  topologyOf,
+  viewOf,
+} from '../helpers/fakes/views.ts';
 
 const missing = (condition: Condition, topology: Topology): string[] =>
   missingFor(condition, topology, goalsOf(topology));

@@ -4,7 +4,7 @@ import { slotsLeftOnReplicas } from '../../src/cluster/replica-slots.ts';
 import { planFix } from '../../src/operations/fix/plan.ts';
 import { refuseNewMembers } from '../../src/plan/obstacles.ts';
 import { defaultMoveOptions, describeStep } from '../../src/plan/plan.ts';
-import { clusterOf, idOf, type Member, threeAndThree } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeAndThree } from '../helpers/fakes/views.ts';
 
 /** The cluster with other slots for some members, in the format of CLUSTER NODES. */
 function withSlots(slots: Readonly<Record<number, string>>): Member[] {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findProblems } from '../../src/cluster/health.ts';
 import type { Topology } from '../../src/cluster/topology.ts';
-import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const messages = (topology: Topology): string[] => findProblems(topology).map(({ message }) => message);
 

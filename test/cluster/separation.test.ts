@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { hasLostAddresses, isCutOff } from '../../src/cluster/separation.ts';
-import { type Member, threeMasters, topologyOf, viewOf } from '../helpers/views.ts';
+import { type Member, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 /** Three masters that see no other; `host`: address at which they expect each other. */
 function apart(host: string, link: Member['link'] = 'disconnected') {

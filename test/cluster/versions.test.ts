@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { findProblems } from '../../src/cluster/health.ts';
-import { clusterOf, threeMasters } from '../helpers/views.ts';
+import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
 it.each([
   ['8.8.3', []],

@@ -1,7 +1,7 @@
 /** Runs an example of a page with its step: prepares what it needs, runs it as written, and checks how it ends. */
 import { expect } from 'vitest';
-import type { Ran } from '../helpers/run.ts';
-import { openTerminal } from '../helpers/terminal.ts';
+import type { Ran } from '../helpers/programs/run.ts';
+import { openTerminal } from '../helpers/programs/terminal.ts';
 import type { Example } from './read-examples.ts';
 import type { Job, Step } from './scene.ts';
 import type { DocShell, Running } from './shell.ts';

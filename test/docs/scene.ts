@@ -1,5 +1,5 @@
 /** Describes what an example needs besides its own text: servers, files and programs, and how it ends. */
-import type { TestEngine } from '../helpers/engines.ts';
+import type { TestEngine } from '../helpers/servers/engines.ts';
 
 /** A program that runs beside the examples. */
 export interface Job {

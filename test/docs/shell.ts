@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { SENTINEL_PORT_OFFSET } from '../../src/local/group.ts';
-import type { TestEngine } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { type Ran, tribScript } from '../helpers/run.ts';
-import { type Servers, startServers, until } from '../helpers/servers.ts';
+import { SENTINEL_PORT_OFFSET } from '../../src/operations/up/run-group.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { type Ran, tribScript } from '../helpers/programs/run.ts';
+import type { TestEngine } from '../helpers/servers/engines.ts';
+import { type Servers, startServers, until } from '../helpers/servers/servers.ts';
 
 /** A program in the background. */
 export interface Running {

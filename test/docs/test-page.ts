@@ -1,7 +1,7 @@
 /** Defines a test for each example of a page. */
 
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
+import { needs } from '../helpers/servers/engines.ts';
 import { Player } from './play.ts';
 import { readExamples } from './read-examples.ts';
 import { isNotRun, scenes } from './scenes.ts';

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
-import { Pace } from '../../src/execute/migrate/pace.ts';
 import { fix, type TribEvent } from '../../src/index.ts';
+import { Pace } from '../../src/runtime/pace.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, needs } from '../helpers/engines.ts';
-import { until } from '../helpers/servers.ts';
+import { allEngines, describeOn, needs } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 import { startClients } from './clients.ts';
 import { limit, runToEnd, Scene, succeed, waysOf } from './scene.ts';
 

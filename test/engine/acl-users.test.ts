@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer, type TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, isRedis6, needs, on } from '../helpers/engines.ts';
-import { signalled, trib } from '../helpers/run.ts';
+import { signalled, trib } from '../helpers/programs/run.ts';
+import { allEngines, describeOn, isRedis6, needs, on } from '../helpers/servers/engines.ts';
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/safety.md'), 'utf8');
 const definitions = [...page.matchAll(/^ACL SETUSER .*/gm)].map(([line]) => line.split(' '));

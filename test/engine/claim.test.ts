@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { defaultMoveOptions, delNode, type OperationOptions, reshard } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, isRedis6 } from '../helpers/engines.ts';
-import { until } from '../helpers/servers.ts';
+import { allEngines, describeOn, isRedis6 } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 import { runToEnd, Scene, succeed } from './scene.ts';
 
 /** Approves two runs at the same moment. */

@@ -1,7 +1,7 @@
 /** Clients that read, write and delete the keys of a scene, and write others that expire soon. */
 import { delay, systemClock } from '../../src/core/clock.ts';
 import { seededRandom } from '../../src/core/random.ts';
-import { RawConnection, type RawReply } from '../helpers/raw-connection.ts';
+import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import type { Scene } from './scene.ts';
 
 const clientCount = 3;

@@ -6,7 +6,7 @@
 import { expect, it } from 'vitest';
 import { fix, type MoveOptions, type OperationOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, isRedis6, needs, type TestEngine } from '../helpers/engines.ts';
+import { allEngines, describeOn, isRedis6, needs, type TestEngine } from '../helpers/servers/engines.ts';
 import {
   type CommandName,
   infoOf,

@@ -4,8 +4,8 @@ import type { Command } from '../../src/client/command.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { defaultMoveOptions, drain, rebalance } from '../../src/index.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, needs, on } from '../helpers/engines.ts';
-import { slotTags } from '../helpers/slot-tags.ts';
+import { slotTags } from '../helpers/data/slot-tags.ts';
+import { allEngines, describeOn, needs, on } from '../helpers/servers/engines.ts';
 import { startClients } from './clients.ts';
 import { infoOf, limit, runToEnd, Scene, succeed, waysOf } from './scene.ts';
 

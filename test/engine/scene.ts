@@ -7,8 +7,8 @@ import { seededRandom } from '../../src/core/random.ts';
 import * as trib from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, startServer, type TestCluster, type TestNode } from '../../src/testing/index.ts';
-import { on, type TestEngine } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { on, type TestEngine } from '../helpers/servers/engines.ts';
 
 export interface Ran {
   readonly events: readonly trib.TribEvent[];

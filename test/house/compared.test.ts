@@ -31,6 +31,6 @@ describe('commands of the node', () => {
     expect(names.length).toBeGreaterThan(300);
     expect(isCalled('nosuchcommand') || isCalled('config|nosuchcommand')).toBe(false);
     const missing = names.filter((name) => !isCalled(name));
-    expect(missing, 'Call each in a script of itAnswersAlike (test/helpers/compat.ts)').toEqual([]);
+    expect(missing, 'Call each in a script of itAnswersAlike (test/helpers/compat/compat.ts)').toEqual([]);
   });
 });

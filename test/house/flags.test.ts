@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import * as commands from '../../src/operations/index.ts';
-import { layerOf, src } from './layers.ts';
+import { roleOf, src } from './folders.ts';
 
 /** Flags that src/cli/base-command.ts reads for all commands, with patterns for the use of the resulting value. */
 const usedAs: Readonly<Record<string, RegExp>> = {
@@ -30,14 +30,14 @@ function ofSession(flags: readonly string[], name: string): Record<string, RegEx
   return Object.fromEntries(flags.map((flag) => [flag, use]));
 }
 
-/** Returns the code of a file and of its imports from the layer cli, except the files that create the session. */
+/** Returns the code of a file and of its imports that serve the terminal, except the files that create the session. */
 function codeOf(file: string, seen = new Set<string>()): string {
   if (seen.has(file) || /base-command|tls-flags|\/session\.ts$/.test(file)) return '';
   seen.add(file);
   const text = readFileSync(file, 'utf8');
   const loaded = [...text.matchAll(/^import (?!type\b)[^']*'([^']+)'|\bimport\('([^']+)'\)/gm)]
     .map(([, fixed, late]) => join(dirname(file), fixed ?? late ?? ''))
-    .filter((path) => layerOf(path) === 'cli' && existsSync(path));
+    .filter((path) => roleOf(path) === 'terminal' && existsSync(path));
   return [text, ...loaded.map((path) => codeOf(path, seen))].join('\n');
 }
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { layerOf } from './layers.ts';
+import { roleOf } from './folders.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -37,7 +37,7 @@ describe('source files', () => {
   it('use core/clock.ts for time and timers', () => {
     const systemTime = /(?<![.\w])(?:Date\.now|setTimeout|setInterval|performance\.now)\b/;
     const violations = sources
-      .filter(({ name }) => name !== 'src/core/clock.ts' && layerOf(join(root, name)) !== 'cli')
+      .filter(({ name }) => name !== 'src/core/clock.ts' && roleOf(join(root, name)) !== 'terminal')
       .filter(({ text }) => systemTime.test(text.replace(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, '')));
     expect(violations.map(({ name }) => name)).toEqual([]);
   });

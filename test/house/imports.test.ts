@@ -1,28 +1,29 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { layerOf, src } from './layers.ts';
+import { folderOf, roleOf, src } from './folders.ts';
 
-/** The layers of src/ and the other layers that each may import from. */
-const allowedImports: Record<string, readonly string[]> = {
-  core: [],
-  protocol: ['core'],
-  client: ['core', 'protocol'],
-  cluster: ['core', 'protocol'],
-  sentinel: ['core', 'protocol'],
-  plan: ['core', 'protocol', 'cluster'],
-  execute: ['core', 'protocol', 'client', 'cluster', 'sentinel', 'plan'],
-  local: ['core', 'protocol', 'client', 'cluster', 'sentinel', 'plan', 'execute'],
-  cli: ['core', 'protocol', 'client', 'cluster', 'sentinel', 'plan', 'execute', 'local'],
-  node: ['core', 'protocol', 'client'],
-  testing: ['core', 'protocol', 'client', 'cluster', 'execute', 'local', 'node'],
-  commands: ['core', 'protocol', 'client', 'cluster', 'sentinel', 'plan', 'execute', 'cli', 'local', 'node'],
-  'program.ts': ['cli', 'commands'],
-  'index.ts': ['core', 'protocol', 'client', 'cluster', 'sentinel', 'plan', 'execute', 'local', 'node'],
-};
+const base = ['core', 'protocol', 'client'];
+const administrator = [
+  'cluster',
+  'sentinel',
+  'plan',
+  'survey',
+  'runtime',
+  'transfer',
+  'steps',
+  'engine',
+  'local',
+  'cli',
+];
+/** A folder imports only from those before it in one of these lines. ARCHITECTURE.md shows them. */
+const orders = [
+  [...base, ...administrator, 'operations', 'testing'],
+  [...base, 'node', 'operations', 'testing'],
+];
 
-/** Layers without I/O, which must not import these modules of Node. */
-const pureLayers = ['protocol', 'cluster', 'sentinel', 'plan'];
+/** Folders without I/O, which must not import these modules of Node. */
+const pureFolders = ['protocol', 'cluster', 'sentinel', 'plan'];
 const ioModules =
   /^(?:node:)?(?:net|tls|fs|fs\/promises|child_process|http|https|dns|dgram|worker_threads|readline)$/;
 
@@ -47,22 +48,20 @@ function importsOf(file: string): string[] {
   );
 }
 
-function violations(file: string): string[] {
-  const layer = layerOf(file);
-  const allowed = allowedImports[layer];
-  const name = relative(src, file);
-  if (allowed === undefined) return [`${name}: the layer ${layer} is missing in allowedImports`];
-  const found: string[] = [];
-  for (const specifier of importsOf(file)) {
-    if (specifier.startsWith('.')) {
-      const target = layerOf(resolve(dirname(file), specifier));
-      if (target !== layer && !allowed.includes(target))
-        found.push(`${name} imports ${specifier}: ${layer} -> ${target}`);
-    } else if (pureLayers.includes(layer) && ioModules.test(specifier)) {
-      found.push(`${name} imports ${specifier}: ${layer} must not do I/O`);
-    }
-  }
-  return found;
+function isPure(file: string): boolean {
+  return pureFolders.includes(folderOf(file)) || roleOf(file) === 'plan';
+}
+
+/** The imports of project files that `isWrong` rejects. */
+function wrongImports(
+  files: readonly string[],
+  isWrong: (file: string, target: string) => boolean,
+): string[] {
+  return files.flatMap((file) =>
+    importsOf(file)
+      .filter((specifier) => specifier.startsWith('.') && isWrong(file, resolve(dirname(file), specifier)))
+      .map((specifier) => `${relative(src, file)} imports ${specifier}`),
+  );
 }
 
 /** Imports of a higher folder of src/node, types included. */
@@ -89,7 +88,26 @@ describe('imports', () => {
   });
 
   it('only point downwards', () => {
-    expect(files.flatMap(violations), 'See "Folders of src/" in ARCHITECTURE.md').toEqual([]);
+    const isUpward = (file: string, target: string): boolean =>
+      !orders.some((order) => order.slice(0, order.indexOf(folderOf(file)) + 1).includes(folderOf(target)));
+    const inFolders = files.filter((file) => dirname(file) !== src);
+    expect(wrongImports(inFolders, isUpward), 'See "Folders of src/" in ARCHITECTURE.md').toEqual([]);
+  });
+
+  it('follow the order that ARCHITECTURE.md shows', () => {
+    const page = readFileSync(join(src, '../ARCHITECTURE.md'), 'utf8').replace(/\s+/g, ' ');
+    for (const order of orders) expect(page).toContain(order.join(' < '));
+  });
+
+  it('keep planners pure', () => {
+    const pure = files.filter(isPure);
+    expect(wrongImports(pure, (_, target) => !isPure(target) && folderOf(target) !== 'core')).toEqual([]);
+    expect(pure.filter((file) => importsOf(file).some((specifier) => ioModules.test(specifier)))).toEqual([]);
+  });
+
+  it('keep the library free of the terminal', () => {
+    const library = files.filter((file) => roleOf(file) !== 'terminal' && file !== join(src, 'program.ts'));
+    expect(wrongImports(library, (_, target) => roleOf(target) === 'terminal')).toEqual([]);
   });
 
   it('a folder of the node uses only those below it', () => {

@@ -9,8 +9,8 @@ import { systemRandom } from '../../src/core/random.ts';
 import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '../../src/local/process.ts';
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
-import { until } from '../helpers/servers.ts';
-import { startNodeProcess } from '../helpers/start-process.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { startNodeProcess } from '../helpers/servers/start-process.ts';
 
 let dir: string;
 beforeEach(() => {

@@ -12,9 +12,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type NodeProcess, nodeReady, runNode } from '../helpers/node-process.ts';
-import { until } from '../helpers/servers.ts';
-import { TextSocket } from '../helpers/text-socket.ts';
+import { TextSocket } from '../helpers/clients/text-socket.ts';
+import { type NodeProcess, nodeReady, runNode } from '../helpers/servers/node-process.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 describe('bin/trib-node.js', () => {
   let dir: string;

@@ -15,7 +15,7 @@ import {
   wait,
 } from '../../src/index.ts';
 import { parseEndpoints } from '../../src/protocol/text/addresses.ts';
-import { trib } from '../helpers/run.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { injectedError, type Scene } from './scene.ts';
 
 export interface Advisor {

@@ -14,9 +14,9 @@ import {
   type TestCluster,
   type TestNode,
 } from '../../src/testing/index.ts';
-import { allEngines, describeOn, on } from '../helpers/engines.ts';
-import { trib } from '../helpers/run.ts';
-import { until } from '../helpers/servers.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { allEngines, describeOn, on } from '../helpers/engines.ts';
+import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
 import { searchOutage } from './search.ts';
 
 describeOn(allEngines, (engine) => {

@@ -13,7 +13,7 @@ import {
   threeMasters,
   topologyOf,
   viewOf,
-} from '../helpers/views.ts';
+} from '../helpers/fakes/views.ts';
 
 const before = clusterOf(threeMasters);
 const reshard = planReshard(before, {

@@ -8,7 +8,7 @@ import { followFailovers } from '../../src/plan/follow-failovers.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
 import { withShards } from '../../src/plan/shards.ts';
-import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const before = clusterOf(threeAndThree);
 const options = defaultMoveOptions;

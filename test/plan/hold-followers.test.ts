@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { inPieces, newFollowers, withHeldFollowers } from '../../src/plan/hold-followers.ts';
 import { defaultMoveOptions, describeStep, type Plan } from '../../src/plan/plan.ts';
-import { clusterOf, idOf, threeAndThree } from '../helpers/views.ts';
+import { clusterOf, idOf, threeAndThree } from '../helpers/fakes/views.ts';
 
 const cluster = clusterOf(threeAndThree);
 const giving = (slots: number): Plan =>

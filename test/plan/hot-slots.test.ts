@@ -6,7 +6,7 @@ import { slotsAboveShare } from '../../src/plan/hot-slots.ts';
 import { defaultMoveOptions, type MoveSlots, type RebalancePlan } from '../../src/plan/plan.ts';
 import { SLOT_COUNT } from '../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
-import { clusterOf, idOf, type Member, threeMasters } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeMasters } from '../helpers/fakes/views.ts';
 
 /** `background`: load of every slot that is not listed. */
 function loadsOf(hot: Readonly<Record<number, number>>, background = 0): Float64Array {

@@ -6,7 +6,7 @@ import {
   refuseTransfers,
   refuseUnwritable,
 } from '../../src/plan/obstacles.ts';
-import { clusterOf, idOf, type Member, threeMasters, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, type Member, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const replica: Member = { number: 4, replicaOf: 3, epoch: 3 };
 const members = [...threeMasters, replica, { number: 5 }];

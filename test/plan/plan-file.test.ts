@@ -4,7 +4,7 @@ import { planCreate } from '../../src/operations/create/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { defaultMoveOptions, engines, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
-import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/views.ts';
+import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const fresh = topologyOf([1, 2, 3, 4, 5, 6].map((number) => viewOf(number, [{ number, epoch: 0 }])));
 const plans: [string, Plan][] = [

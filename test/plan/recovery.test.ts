@@ -18,7 +18,7 @@ import {
   topologyOf,
   type ViewOptions,
   viewOf,
-} from '../helpers/views.ts';
+} from '../helpers/fakes/views.ts';
 
 const short = (text: string): string => text.replaceAll('127.0.0.1:700', 'N');
 const repair = (topology: Topology): Plan =>

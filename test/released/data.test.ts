@@ -5,11 +5,11 @@ import { Cluster, Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { startAlone, startCluster } from '../helpers/clusters.ts';
-import { describeOn, needs } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { type Ran, run, trib } from '../helpers/run.ts';
-import { startStandalone } from '../helpers/standalone.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { type Ran, run, trib } from '../helpers/programs/run.ts';
+import { startAlone, startCluster } from '../helpers/servers/clusters.ts';
+import { describeOn, needs } from '../helpers/servers/engines.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
 // Sentinel), and bus ports 10000 above. The tests open copies with free ports instead.

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { run } from '../helpers/run.ts';
+import { run } from '../helpers/programs/run.ts';
 
 const root = join(import.meta.dirname, '../..');
 const released = join(root, 'test/fixtures/released');

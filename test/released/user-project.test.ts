@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
-import { outputOf, type RunOptions } from '../helpers/run.ts';
+import { outputOf, type RunOptions } from '../helpers/programs/run.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const installTimeoutMs = 900_000;

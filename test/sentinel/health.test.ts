@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
-import { away, type GroupChanges, groupWith } from '../helpers/groups.ts';
+import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 
 /** "severity kind: message" of each finding. */
 function problemsWith(changes: GroupChanges): string[] {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type GroupCondition, groupGoalsOf, missingInGroup } from '../../src/sentinel/readiness.ts';
-import { away, type GroupChanges, groupWith } from '../helpers/groups.ts';
+import { away, type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 
 describe('missingInGroup', () => {
   const cases: readonly (readonly [GroupCondition, GroupChanges, readonly string[]])[] = [

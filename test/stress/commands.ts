@@ -2,9 +2,9 @@
  * `npm run test:commands [ROUNDS [SEED]]`: commands at random on redis-server and on a bundled node, alone and in a cluster; replies and
  * data must be the same; hashes also beside Redis 8 and Valkey 9. What differs is told as the shortest list of commands that shows it.
  */
-import { differenceIn } from '../helpers/differences.ts';
-import type { RealServer } from '../helpers/engines.ts';
-import { startDataTrial, startHashTrial, startRoutingTrial } from '../helpers/trials.ts';
+import { differenceIn } from '../helpers/compat/differences.ts';
+import { startDataTrial, startHashTrial, startRoutingTrial } from '../helpers/compat/trials.ts';
+import type { RealServer } from '../helpers/servers/engines.ts';
 
 const rounds = Number(process.argv[2] ?? 1000);
 const firstRound = Number(process.argv[3] ?? Date.now() % 1_000_000);

@@ -2,8 +2,9 @@
  * `npm run test:failovers -- [ROUNDS [SEED [ENGINE]]]`: source and target by turns are killed in the middle of a move. Each
  * engine has its turns, unless one is named.
  */
-import { allEngines, type TestEngine } from '../helpers/engines.ts';
-import { moveThroughFailover } from '../helpers/failover-scene.ts';
+
+import { moveThroughFailover } from '../helpers/faults/failover-scene.ts';
+import { allEngines, type TestEngine } from '../helpers/servers/engines.ts';
 
 const rounds = Number(process.argv[2] ?? 20);
 const seed = Number(process.argv[3] ?? Date.now() % 1_000_000);

@@ -3,9 +3,9 @@
  * at once, beside LOOPS busy processes; every key is looked for at the end.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { startCluster } from '../helpers/clusters.ts';
-import { inspectDataset, loadDataset, makeDataset } from '../helpers/dataset.ts';
-import { redisCli, trib } from '../helpers/run.ts';
+import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { redisCli, trib } from '../helpers/programs/run.ts';
+import { startCluster } from '../helpers/servers/clusters.ts';
 
 const rounds = Number(process.argv[2] ?? 300);
 const slots = process.argv[3] ?? '60';

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { backup } from '../../src/operations/backup/run.ts';
 import { check } from '../../src/operations/check/run.ts';
 import { type ClusterOptions, startCluster, startServer, type TestCluster } from '../../src/testing/index.ts';
-import { until } from '../helpers/servers.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 let cluster: TestCluster;
 let clients: { disconnect(): unknown }[] = [];

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { needs } from '../helpers/engines.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 const rounds = Number(process.env['TRIB_CLUSTERS'] ?? 50);
 /** Rounds until caches are filled. */

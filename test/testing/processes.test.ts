@@ -11,8 +11,8 @@ import {
   type TestCluster,
   type TestNode,
 } from '../../src/testing/index.ts';
-import { describeOn, programOf } from '../helpers/engines.ts';
-import { until } from '../helpers/servers.ts';
+import { describeOn, programOf } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 let cluster: TestCluster | undefined;
 let redis: Cluster | undefined;

@@ -4,7 +4,7 @@ import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
-import { needs } from '../helpers/engines.ts';
+import { needs } from '../helpers/servers/engines.ts';
 
 /** On a busy machine, Sentinels that were late distrust their clock for 30 seconds (TILT). */
 const patienceMs = 60_000;

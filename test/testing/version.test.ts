@@ -1,9 +1,9 @@
 import { Cluster } from 'ioredis';
 import { describe, expect, it } from 'vitest';
 import { startCluster, startServer } from '../../src/testing/index.ts';
-import { describeOn } from '../helpers/engines.ts';
-import { RawConnection } from '../helpers/raw-connection.ts';
-import { startStandalone } from '../helpers/standalone.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { describeOn } from '../helpers/servers/engines.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
 
 /** One command line each. The keys do not exist, except for the sorted set and the stream. */
 const lines = [

@@ -7,10 +7,11 @@ const root = join(import.meta.dirname, '../..');
 /** Tests of pure code, which start no process. */
 export const unitFiles = [
   '{cluster,house,plan,sentinel,sim}/**/*',
-  'cli/{go-on,run-record,seeds,topology-file,dialects/redis-trib,terminal/lines,terminal/problems,watch/draw}',
+  'cli/{go-on,run-record,seeds,dialects/redis-trib,terminal/lines,terminal/problems}',
   'client/command',
   'core/!(platform)',
-  'execute/{batch-size,channel,key-queue,promotion,side-by-side,jobs/pace,watch/state}',
+  '{transfer/batch-size,runtime/channel,runtime/jobs/pace,steps/key-queue,engine/side-by-side}',
+  'operations/{plans/*,promotion,topology-file,watch/draw,watch/state}',
   'node/clients/{acl/rules,pubsub/model}',
   'node/cluster/{atomic/slot-sender,bus/election}',
   'node/commands/*/{arguments,call-timer,histogram,keys,long-double,model,write-stream}',

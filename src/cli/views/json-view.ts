@@ -1,9 +1,9 @@
 /** Prints --json: collects the events into one document. docs/output.md lists its fields. */
 
 import { describeImpact } from '../../cluster/impact.ts';
-import type { Finished, TribEvent } from '../../execute/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';

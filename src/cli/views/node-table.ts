@@ -11,7 +11,7 @@ import {
 import { formatRange } from '../../protocol/slots/slot-set.ts';
 import type { Table } from './table.ts';
 
-const mostRanges = 4;
+const maxRanges = 4;
 
 export function nodeTable(topology: Topology): Table {
   const head = ['id', 'address', 'role', 'slots', 'ranges', 'keys', 'epoch', 'state', 'version'];
@@ -41,8 +41,8 @@ function row(node: ClusterNode, topology: Topology): string[] {
 }
 
 function ranges({ slots }: ClusterNode): string {
-  const shown = slots.slice(0, mostRanges).map(formatRange).join(',');
-  return slots.length > mostRanges ? `${shown},+${slots.length - mostRanges}` : shown;
+  const shown = slots.slice(0, maxRanges).map(formatRange).join(',');
+  return slots.length > maxRanges ? `${shown},+${slots.length - maxRanges}` : shown;
 }
 
 /** One word or two. */

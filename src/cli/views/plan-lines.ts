@@ -1,7 +1,7 @@
 /** Lines that describe the steps of a plan, for operations without lines of their own. */
 
-import type { Finished } from '../../execute/events.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
+import type { Finished } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import { capital, counted } from './terminal/text.ts';
 

@@ -1,6 +1,6 @@
 /** Sums the progress of parts that run in parallel, such as files or nodes. */
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../execute/events.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 type Progress = Extract<TribEvent, { type: 'progress' }>;
 

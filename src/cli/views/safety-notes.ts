@@ -1,7 +1,7 @@
 /** Words the preflight and the account of a plan, alike for pipes and terminals. */
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 type Note = Extract<TribEvent, { type: 'note' }>;
 

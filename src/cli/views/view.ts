@@ -1,6 +1,6 @@
 /** Views show the events of an operation. They never change its course. */
 
-import type { TribEvent } from '../../execute/events.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import type { Output } from './output.ts';
 
@@ -24,7 +24,7 @@ export async function viewFor(session: Session, output: Output): Promise<View> {
     case 'human': {
       return session.isTerminal
         ? new (await import('./terminal/terminal-view.ts')).TerminalView(session, output)
-        : new (await import('./human-view.ts')).HumanView(session, output);
+        : new (await import('./pipe-view.ts')).PipeView(session, output);
     }
   }
 }

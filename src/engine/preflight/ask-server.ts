@@ -3,12 +3,12 @@ import { type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
-import { askSettings } from '../../execute/ask-settings.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { librariesIn } from '../../steps/copy-functions/run.ts';
+import { librariesIn } from '../../steps/copy-functions.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import type { Server } from './facts.ts';
 
 /** Throws a TribError if the server does not answer. */

@@ -1,11 +1,11 @@
 /** Defines the facts that the rules of the preflight judge, and the form of a rule. */
 import type { Users } from '../../cluster/acl-users.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import type { OperationOptions } from '../../execute/options.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 
 export interface Facts {
   readonly plan: Plan;

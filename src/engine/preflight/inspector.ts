@@ -2,9 +2,9 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import type { OperationOptions, Tools } from '../../execute/options.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { askServer } from './ask-server.ts';
 import type { Denial, Facts, Flow, Load, Route, Server } from './facts.ts';

@@ -2,15 +2,15 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
-import { readItems } from '../../execute/backup/verify.ts';
-import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../execute/key-samples.ts';
 import type { ImportKeys, RestoreFiles, Step } from '../../plan/plan.ts';
+import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
-import { databasesOfStep } from '../../steps/import-keys/plan.ts';
+import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
+import { readItems } from '../../transfer/backup/verify.ts';
 import type { LargeKey, Load, Route, Server } from './facts.ts';
 import { tableBytesOfKey } from './key-overhead.ts';
 

@@ -5,9 +5,7 @@
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { lackingDatabases } from '../../execute/databases.ts';
-import { askReadsVersion, askWrittenVersion, versionIn } from '../../execute/migrate/payload-version.ts';
-import { keysIn } from '../../execute/slot-keys.ts';
+import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
 import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -20,7 +18,9 @@ import {
   isBundledNode,
   versionOf,
 } from '../../protocol/text/server-replies.ts';
-import { databasesOfStep } from '../../steps/import-keys/plan.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { keysIn } from '../../survey/slot-keys.ts';
+import { askReadsVersion, askWrittenVersion, versionIn } from '../../transfer/migrate/payload-version.ts';
 import { isWritten, type Mismatch, type Route, type Server } from './facts.ts';
 
 type Connect = (server: Server) => NodeClient;
@@ -30,7 +30,7 @@ type Pair = Route & { readonly source: Server };
 const coreTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'stream', 'array']);
 const scanCount = 1000;
 
-/** Files are checked key by key when a restore is planned (execute/backup/holdable.ts). Throws a TribError. */
+/** Files are checked key by key when a restore is planned (transfer/backup/holdable.ts). Throws a TribError. */
 export async function findMismatches(
   route: Route,
   topology: Topology,

@@ -1,9 +1,9 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
 import type { Topology } from '../../cluster/topology.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
+import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
-import { kindOf } from '../../steps/kinds.ts';
 import type { Denial, Flow, Objection, Rule } from './facts.ts';
 
 /** Commands that one server must allow, named as in ACL rules. */

@@ -1,10 +1,10 @@
 /** Lists the nodes to which the steps of a plan give keys, and where these come from. Pure. */
 import { mastersOf, nodeById, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { needsMigrate, type Plan, type Step } from '../../plan/plan.ts';
+import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { nameOfServer, versionFrom } from '../../protocol/text/server-replies.ts';
 import { migrationList } from '../../protocol/text/slot-migrations.ts';
-import { kindOf } from '../../steps/kinds.ts';
 import type { Way } from './facts.ts';
 
 /** `id` is "" for the source of an import. */

@@ -1,8 +1,8 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
 
 import { TribError } from '../../core/errors.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import type { RuleResult } from '../../plan/reports.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
 import type { Facts, Rule } from './facts.ts';

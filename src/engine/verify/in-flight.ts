@@ -2,12 +2,12 @@
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotOwners, type Topology } from '../../cluster/topology.ts';
-import type { KeyBatch, TargetGuard } from '../../execute/guards/target-guard.ts';
-import { redirectionIn } from '../../execute/slot-owners.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import type { KeyBatch, TargetGuard } from '../../runtime/guards/target-guard.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
+import { redirectionIn } from '../../survey/slot-owners.ts';
 
 /**
  * The batches that the successor of the guard's master may lack. `former` and `masters`: INFO of that master, if it

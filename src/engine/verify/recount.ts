@@ -2,14 +2,14 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { countKeys } from '../../execute/slot-keys.ts';
-import { surveyNow } from '../../execute/survey.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
+import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
-import { databasesOfStep } from '../../steps/import-keys/plan.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import { surveyNow } from '../../survey/survey.ts';
 import type { Facts, Flow, Server } from '../preflight/facts.ts';
 import type { Tally } from '../tally.ts';
 

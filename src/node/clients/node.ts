@@ -25,7 +25,7 @@ export interface ClientsNode extends CommandNode {
 }
 
 /** Forwards PUBLISH and SPUBLISH to other nodes. */
-export interface ClusterMessages {
+interface ClusterMessages {
   publish(channel: string, message: string, sharded: boolean): void;
 }
 

@@ -65,7 +65,7 @@ export interface CommandNode extends DataNode {
 export type CommandContext = Context<CommandNode>;
 
 /** ACL checks. They return error texts with their codes. */
-export interface AccessRules {
+interface AccessRules {
   readonly requiresAuth: boolean;
   refusal(client: Session, command: Command, argv: readonly string[]): string | undefined;
   refusalInExec(client: Session, command: Command, argv: readonly string[]): string | undefined;
@@ -91,7 +91,7 @@ export interface ScriptCalls {
   functionBits(argv: readonly string[], bits: number): number;
 }
 
-export interface PersistenceState {
+interface PersistenceState {
   readonly skipChecksum: boolean;
   readonly loading: boolean;
   /** Error text for clients' writes after a failed save. */

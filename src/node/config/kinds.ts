@@ -11,7 +11,7 @@ export interface Refusal {
   readonly refusal: string;
 }
 
-export interface ParseContext {
+interface ParseContext {
   /** The value before this change. */
   readonly current: string;
   /** True while redis.conf and the command line are read, false for CONFIG SET. */

@@ -56,11 +56,7 @@ export interface LoadedConfig {
  * Checks the words of a `user` line, name first, against the lines before it. Returns an error
  * text if they are invalid.
  */
-export type UserCheck = (
-  words: readonly string[],
-  isKnown: boolean,
-  allChannels: boolean,
-) => string | undefined;
+type UserCheck = (words: readonly string[], isKnown: boolean, allChannels: boolean) => string | undefined;
 
 /** Adds the words of a line `user NAME RULE...`, or returns an error text. */
 function loadUser(words: readonly string[], store: ConfigStore, loaded: LoadedConfig): string | undefined {
@@ -106,7 +102,7 @@ function includedFiles(name: string): string[] {
 }
 
 /** Reads redis.conf as latin1. Throws a ConfigError if it cannot be read. */
-export function readConfigFile(path: string): string {
+function readConfigFile(path: string): string {
   let text = '';
   for (const file of includedFiles(path)) {
     try {

@@ -16,7 +16,7 @@ function two(value: number): string {
 }
 
 /** "20 Nov 2025 09:15:00.123", local time. */
-export function logTime(unixMs: number): string {
+function logTime(unixMs: number): string {
   const date = new Date(unixMs);
   const day = `${two(date.getDate())} ${months[date.getMonth()]} ${date.getFullYear()}`;
   const time = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;

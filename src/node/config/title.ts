@@ -1,6 +1,6 @@
 /** Expands the template of the process title. Source: Redis server.c expandProcTitleTemplate; sds.c sdstemplate. */
 
-export const titleVariables = [
+const titleVariables = [
   'title',
   'listen-addr',
   'server-mode',

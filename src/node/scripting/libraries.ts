@@ -12,7 +12,7 @@ import { nameError, readLibraryCode } from './library-code.ts';
 import { errorText } from './lua-to-reply.ts';
 import { FunctionRegistrar, type Registered } from './register-function.ts';
 
-export interface LibraryFunction {
+interface LibraryFunction {
   readonly name: string;
   readonly description: string | undefined;
   /** Flag names for FUNCTION LIST. */

@@ -10,7 +10,7 @@ import { ENTRY_BYTES, TIME_TO_LIVE_BYTES } from '../keyspace/memory.ts';
 import type { ServerNode } from './node.ts';
 
 /** Memory of a database apart from keys and values. */
-export interface DatabaseOverhead {
+interface DatabaseOverhead {
   readonly index: number;
   readonly entryBytes: number;
   readonly timeToLiveBytes: number;

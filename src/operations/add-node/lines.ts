@@ -2,7 +2,7 @@
 
 import type { Output } from '../../cli/views/output.ts';
 import { closing, startLines } from '../../cli/views/plan-lines.ts';
-import { nameOfRef } from '../../steps/step-kind.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 
 export const output: Output = {
   pipe: {

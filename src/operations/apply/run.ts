@@ -4,19 +4,19 @@ import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
+import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { channel } from '../../execute/channel.ts';
-import { surveyAfterElections } from '../../execute/elections.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { type OperationOptions, stepContext, type Tools } from '../../execute/options.ts';
-import { askNode, survey } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { kindOf } from '../../steps/kinds.ts';
+import { kindOf } from '../../plan/steps/kinds.ts';
+import { channel } from '../../runtime/channel.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { type OperationOptions, stepContext, type Tools } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { askNode, survey } from '../../survey/survey.ts';
 
 export interface ApplyOptions extends OperationOptions {
   readonly plan: Plan;

@@ -5,9 +5,9 @@ import type { Session } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { counted, notice } from '../../cli/views/terminal/text.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output = {
   pipe: { event: eventLines },

@@ -12,12 +12,6 @@ import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { BackupFolder } from '../../execute/backup/folder.ts';
-import { chooseSources, type ShardSource } from '../../execute/backup/sources.ts';
-import { channel } from '../../execute/channel.ts';
-import type { Finished, TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { surveySettled } from '../../execute/settle.ts';
 import {
   type BackupFile,
   type BackupManifest,
@@ -30,6 +24,12 @@ import {
 } from '../../plan/backup-manifest.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { channel } from '../../runtime/channel.ts';
+import type { Finished, TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
+import { BackupFolder } from '../../transfer/backup/folder.ts';
+import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 
 export interface BackupOptions extends SeededOptions {
   /** A new or an empty folder. */

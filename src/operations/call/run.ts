@@ -7,14 +7,14 @@ import { delay } from '../../core/clock.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { channel } from '../../execute/channel.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { surveySeed, unlessSentinel } from '../../execute/survey.ts';
-import { surveySentinel } from '../../execute/survey-sentinels.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { channel } from '../../runtime/channel.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
+import { surveySentinel } from '../../survey/sentinels.ts';
+import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
 
 export interface CallOptions extends SeededOptions {
   readonly command: Command;

@@ -7,11 +7,11 @@ import type { Session } from '../../cli/session.ts';
 import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
-const mostLines = 50;
+const maxLines = 50;
 
 export const output: Output = {
   findings: 'result',
@@ -26,8 +26,8 @@ export function slotReportLines(
   { paint }: Session,
 ): string[] {
   const groups = groupsOf(slots);
-  const shown = groups.slice(0, mostLines).map(reportLine);
-  const more = groups.slice(mostLines).reduce((sum, group) => sum + group.length, 0);
+  const shown = groups.slice(0, maxLines).map(reportLine);
+  const more = groups.slice(maxLines).reduce((sum, group) => sum + group.length, 0);
   if (more > 0) shown.push(`and ${more} more slots`);
   const lines = shown.map((line) => paint('yellow', `[WARNING] ${line}`));
   return searched ? [...lines, ...ownerLines(slots, paint)] : lines;

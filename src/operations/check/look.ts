@@ -6,8 +6,8 @@ import { eventLine } from '../../cli/views/data.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { IsSentinel } from '../../execute/survey.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { IsSentinel } from '../../survey/survey.ts';
 import { look } from './run.ts';
 
 export interface Report {

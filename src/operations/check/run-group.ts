@@ -1,10 +1,10 @@
 /** Surveys a group of Sentinels and reports its problems. Changes nothing. */
 import { delay } from '../../core/clock.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import type { Tools } from '../../execute/options.ts';
-import { surveyGroup } from '../../execute/survey-sentinels.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { Tools } from '../../runtime/options.ts';
 import { findGroupProblems, hasGroupErrors, mayPass } from '../../sentinel/health.ts';
+import { surveyGroup } from '../../survey/sentinels.ts';
 
 /** Sentinels exchange their state every two seconds. */
 const settlesWithinMs = 5000;

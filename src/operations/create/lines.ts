@@ -118,5 +118,8 @@ export function preview(plan: CreatePlan): Preview {
       { head: 'replicas', cells: cellsAt(3) },
     ],
     warnings: plan.antiAffinity === 'perfect' ? [] : [where],
+    notes: assigned.some(({ through }) => through !== undefined)
+      ? ['The replicas get the slots first, and the masters take over: so the cluster accepts writes sooner.']
+      : [],
   };
 }

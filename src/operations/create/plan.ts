@@ -14,8 +14,8 @@ import type { Random } from '../../core/random.ts';
 import type { Weighted } from '../../plan/balance.ts';
 import { refuseAnyUsed, refuseMixture } from '../../plan/empty-node.ts';
 import { type CreatePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
+import type { Activation } from '../../plan/steps/activate-masters.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { Activation } from '../../steps/activate-masters/plan.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';
 
 export interface CreateRequest {

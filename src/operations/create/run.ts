@@ -4,12 +4,12 @@ import type { Topology } from '../../cluster/topology.ts';
 import { probeRights } from '../../engine/preflight/probe-rights.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import type { OperationOptions, Tools } from '../../execute/options.ts';
-import { askNode, survey, surveyEach } from '../../execute/survey.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { askNode, survey, surveyEach } from '../../survey/survey.ts';
 import { type CreateRequest, planCreate } from './plan.ts';
 
 export interface CreateOptions extends OperationOptions, Partial<Omit<CreateRequest, 'mayPromote'>> {

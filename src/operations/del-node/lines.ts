@@ -4,8 +4,8 @@ import type { Output } from '../../cli/views/output.ts';
 import { closing, movedText, startLines } from '../../cli/views/plan-lines.ts';
 import { nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
+import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { nameOfRef } from '../../steps/step-kind.ts';
 
 /** Steps that affect other nodes than the removed one. */
 const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate'];

@@ -3,12 +3,12 @@
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { measureRoom } from '../../execute/measure-room.ts';
-import type { OperationOptions } from '../../execute/options.ts';
-import { survey } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { measureRoom } from '../../survey/measure-room.ts';
+import { survey } from '../../survey/survey.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
 
 export interface DelNodeOptions extends OperationOptions {

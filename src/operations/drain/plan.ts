@@ -24,9 +24,9 @@ import {
 } from '../../plan/plan.ts';
 import { type Room, withinRoom } from '../../plan/room.ts';
 import { filledUp } from '../../plan/share-out.ts';
+import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { moveStep, type Transfer } from '../../steps/move-slots/plan.ts';
 
 export interface DrainRequest {
   readonly nodeId: string;

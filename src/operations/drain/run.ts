@@ -3,11 +3,11 @@
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { measureRoom } from '../../execute/measure-room.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { survey, surveyNow } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { measureRoom } from '../../survey/measure-room.ts';
+import { survey, surveyNow } from '../../survey/survey.ts';
 import { type DrainRequest, planDrain } from './plan.ts';
 
 export interface DrainOptions extends SeededOptions {

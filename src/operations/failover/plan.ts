@@ -16,7 +16,7 @@ import {
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
-import type { FailoverWay } from '../../steps/failover/plan.ts';
+import type { FailoverWay } from '../../plan/steps/failover.ts';
 
 export interface FailoverRequest {
   readonly replicaId: string;

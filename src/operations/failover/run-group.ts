@@ -1,12 +1,10 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultJoinTimeoutMs } from '../../execute/context.ts';
-import type { Finished, TribEvent } from '../../execute/events.ts';
-import type { OperationOptions, Tools } from '../../execute/options.ts';
-import { ServerSettings } from '../../execute/server-settings.ts';
-import { isPassingFailure, surveyGroup } from '../../execute/survey-sentinels.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import type { Finished, TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import {
   type Group,
@@ -19,8 +17,10 @@ import {
 } from '../../sentinel/group.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { candidatesIn, whyNotPromoted } from '../../sentinel/servers.ts';
+import { isPassingFailure, surveyGroup } from '../../survey/sentinels.ts';
 import { prefer, untilPreferred } from './run-priority.ts';
 import { promote } from './run-promotion.ts';
+import { ServerSettings } from './run-settings.ts';
 
 export interface GroupFailover {
   /** Address of the replica to promote. Undefined: the Sentinels choose. */

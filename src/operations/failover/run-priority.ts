@@ -1,11 +1,11 @@
 /** Makes Sentinels prefer one replica: they promote the one with the lowest replica-priority above 0. */
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import type { OperationOptions, Tools } from '../../execute/options.ts';
-import type { ServerSettings } from '../../execute/server-settings.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import type { ServerSettings } from './run-settings.ts';
 
 /** A Sentinel reads the priorities of replicas every ten seconds. */
 const priorityTimeoutMs = 25_000;

@@ -7,11 +7,11 @@ import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultJoinTimeoutMs } from '../../execute/context.ts';
-import type { Tools } from '../../execute/options.ts';
-import { askServer } from '../../execute/survey-sentinels.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import type { Tools } from '../../runtime/options.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import { askServer } from '../../survey/sentinels.ts';
 
 /**
  * Longest pause of writes. Sentinels send PUBLISH to the master, which waits like a write, so after a longer pause

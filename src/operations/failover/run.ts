@@ -2,10 +2,10 @@
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { survey, unlessSentinel } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { survey, unlessSentinel } from '../../survey/survey.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import { failoverGroup, type GroupFailover } from './run-group.ts';
 

@@ -7,11 +7,11 @@ import { remedyLines } from '../../cli/views/check-lines.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { movedText, startLines } from '../../cli/views/plan-lines.ts';
 import { counted, notice } from '../../cli/views/terminal/text.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { keyLines } from '../../execute/keys-differ.ts';
 import type { Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
 import { slotReportLines } from '../check/lines.ts';
 
 export const output: Output = {

@@ -9,7 +9,7 @@ import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 /** Slots that no master serves and no copy will: the repair assigns them anew. */
-export function slotsToAssign(topology: Topology): SlotSet {
+function slotsToAssign(topology: Topology): SlotSet {
   const kept = SlotSet.fromRanges(answeringMasters(topology).flatMap(({ slots }) => slots));
   for (const { decision, slots } of planRecovery(topology).outages)
     if ('heir' in decision) kept.addAll(slots);

@@ -11,9 +11,9 @@ import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slo
 import { answeringNodes, type ClusterNode, type Topology } from '../../cluster/topology.ts';
 import { type MoveOptions, PLAN_VERSION, type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
+import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';
+import { rollBackSteps } from '../../plan/steps/roll-back.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { cancelFailedMigrations } from '../../steps/cancel-migration/plan.ts';
-import { rollBackSteps } from '../../steps/roll-back/plan.ts';
 import { recoverySteps, refuseRecovery } from './plan-recovery.ts';
 import { judge, Picture, type Verdict } from './plan-slot.ts';
 

@@ -14,17 +14,21 @@ import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { channel } from '../../execute/channel.ts';
-import type { Finished, TribEvent } from '../../execute/events.ts';
-import { findMovesByOthers, type MovesByOthers, noMoves } from '../../execute/jobs/moves-by-others.ts';
-import { KeysDiffer } from '../../execute/keys-differ.ts';
-import { type OperationOptions, type SeededOptions, stepContext, type Tools } from '../../execute/options.ts';
-import { askUnreadable } from '../../execute/payload-readers.ts';
-import { askSlotFacts } from '../../execute/slot-facts.ts';
-import { survey } from '../../execute/survey.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { channel } from '../../runtime/channel.ts';
+import type { Finished, TribEvent } from '../../runtime/events.ts';
+import {
+  type ExternalMigrations,
+  findExternalMigrations,
+  noMoves,
+} from '../../runtime/jobs/moves-by-others.ts';
+import { type OperationOptions, type SeededOptions, stepContext, type Tools } from '../../runtime/options.ts';
+import { askSlotFacts } from '../../survey/slot-facts.ts';
+import { survey } from '../../survey/survey.ts';
+import { KeysDiffer } from '../../transfer/keys-differ.ts';
+import { askUnreadable } from '../../transfer/payload-readers.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
@@ -44,7 +48,7 @@ export interface FixOptions extends SeededOptions {
 }
 
 /** Slots skipped because of their keys require another round; more rounds than this mean no progress. */
-const mostRounds = 100;
+const maxRounds = 100;
 
 /**
  * Ends with a "finished" event; `ok` if the last survey found no problem. Throws a TribError: "unsafe" before any
@@ -58,7 +62,7 @@ interface Look {
   readonly topology: Topology;
   readonly findings: readonly Finding[];
   readonly facts: SlotFacts;
-  readonly moving: MovesByOthers;
+  readonly moving: ExternalMigrations;
 }
 
 class Repair {
@@ -85,7 +89,7 @@ class Repair {
       yield { type: 'checked', topology: look.topology, findings: look.findings };
       const plan = besideMoves(planFix(look.topology, look.facts, this.#request(look)), look.moving.slots);
       const steps = JSON.stringify(plan.steps);
-      if (plan.steps.length === 0 || steps === before || round > mostRounds) {
+      if (plan.steps.length === 0 || steps === before || round > maxRounds) {
         yield* this.#end(look, plan);
         return;
       }
@@ -127,7 +131,7 @@ class Repair {
     const { topology, moving } =
       this.#options.includeMoving === true
         ? { topology: await look(), moving: noMoves }
-        : await findMovesByOthers(this.#tools, look);
+        : await findExternalMigrations(this.#tools, look);
     if (isRecovering(topology))
       return { topology, findings: findProblems(topology), facts: { keys: new Map() }, moving };
     const counted = await askSlotFacts(this.#tools.pool, topology, true);

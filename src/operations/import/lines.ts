@@ -3,8 +3,8 @@
 import type { Session } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { counted, notice } from '../../cli/views/terminal/text.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 import { settledText } from '../restore/lines.ts';
 
 export const output: Output = {

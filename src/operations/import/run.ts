@@ -4,15 +4,15 @@ import { findProblems } from '../../cluster/health.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { lackingDatabases } from '../../execute/databases.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { surveySettled } from '../../execute/settle.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
 import { inspectSource, masterBehind, poolOfSource } from '../../steps/import-keys/source.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
 import { planImport } from './plan.ts';
 
 export interface ImportOptions extends SeededOptions {

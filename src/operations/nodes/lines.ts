@@ -5,7 +5,7 @@ import { groupData } from '../../cli/views/group/data.ts';
 import { groupTable } from '../../cli/views/group/lines.ts';
 import { nodeTable } from '../../cli/views/node-table.ts';
 import { renderTable } from '../../cli/views/table.ts';
-import type { TribEvent } from '../../execute/events.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 import { lines, migrationLines, type Report } from '../check/look.ts';
 
 export const report: Report = {

@@ -3,11 +3,11 @@
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
-import { EVENTS_VERSION } from '../../execute/events.ts';
-import { changePace, type PacedJob } from '../../execute/jobs/change-pace.ts';
-import { describeJob } from '../../execute/jobs/job-text.ts';
-import type { PaceChange } from '../../execute/jobs/messages.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { EVENTS_VERSION } from '../../runtime/events.ts';
+import { describeJob } from '../../runtime/jobs/job-text.ts';
+import type { PaceChange } from '../../runtime/jobs/messages.ts';
+import { changePace, type PacedJob } from './run.ts';
 import { paceText } from './text.ts';
 
 export interface PaceFlags {

@@ -2,7 +2,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { wholeNumber } from '../../cli/flags.ts';
-import { longestPauseMs, mostKeysPerSecond } from '../../execute/jobs/messages.ts';
+import { longestPauseMs, maxKeysPerSecond } from '../../runtime/jobs/messages.ts';
 
 export class Pace extends TribCommand {
   static override group = { name: 'slots', position: 4 } as const;
@@ -22,7 +22,7 @@ export class Pace extends TribCommand {
       summary: 'Maximum number of keys per second; 0: no limit.',
       helpValue: 'KEYS',
       min: 0,
-      max: mostKeysPerSecond,
+      max: maxKeysPerSecond,
     }),
     'max-pause': wholeNumber({
       summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',

@@ -10,7 +10,6 @@ import { movedText } from '../../cli/views/plan-lines.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { countSlots, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../execute/events.ts';
 import {
   type MoveSlots,
   nameOfRef,
@@ -20,6 +19,7 @@ import {
 } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output<RebalancePlan> = {
   countsMoves: true,

@@ -19,8 +19,8 @@ import {
   type Step,
 } from '../../plan/plan.ts';
 import { type Room, weightedByLimits } from '../../plan/room.ts';
+import { moveStep } from '../../plan/steps/move-slots.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { moveStep } from '../../steps/move-slots/plan.ts';
 
 export interface RebalanceRequest {
   readonly by: BalanceUnit;

@@ -4,15 +4,15 @@ import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { askMemory } from '../../execute/measure-room.ts';
-import { measureSlots } from '../../execute/measure-slots.ts';
-import type { SeededOptions, Tools } from '../../execute/options.ts';
-import { surveySettled } from '../../execute/settle.ts';
-import { measureLoad } from '../../execute/slot-load.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { type BalanceUnit, isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
+import { askMemory } from '../../survey/measure-room.ts';
+import { measureSlots } from '../../survey/measure-slots.ts';
+import { measureLoad } from '../../survey/slot-load.ts';
 import { planRebalance, type RebalanceRequest } from './plan.ts';
 
 export interface RebalanceOptions extends SeededOptions {
@@ -23,7 +23,7 @@ export interface RebalanceOptions extends SeededOptions {
 }
 
 const defaultMeasureMs = 5000;
-const mostSlotsNamed = 5;
+const maxSlotsNamed = 5;
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
@@ -78,7 +78,7 @@ function* loadNotes({ shares }: RebalancePlan, loads: SlotLoads): Iterable<TribE
       'No slot had any load during the measurement. Try again under traffic, or measure longer.';
     yield { type: 'note', severity: 'warning', message };
   }
-  for (const { slot, percent } of slotsAboveShare(shares, loads).slice(0, mostSlotsNamed)) {
+  for (const { slot, percent } of slotsAboveShare(shares, loads).slice(0, maxSlotsNamed)) {
     const message = `Slot ${slot} alone has ${Math.round(percent)}% of the load, more than a master's share. A slot cannot be split, so spread its keys over other slots.`;
     yield { type: 'note', severity: 'warning', message };
   }

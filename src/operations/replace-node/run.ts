@@ -3,12 +3,12 @@ import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { surveyNewcomer } from '../../execute/newcomer.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { survey } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { survey } from '../../survey/survey.ts';
+import { surveyNewcomer } from '../add-node/run-newcomer.ts';
 import { planReplaceNode } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {

@@ -13,9 +13,9 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { type MoveOptions, PLAN_VERSION, type ReshardPlan, refTo, type Step } from '../../plan/plan.ts';
+import { moveStep } from '../../plan/steps/move-slots.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { moveStep } from '../../steps/move-slots/plan.ts';
 
 export interface ReshardRequest {
   readonly slots: number;
@@ -26,7 +26,7 @@ export interface ReshardRequest {
 }
 
 /** Slots that one source gives, ascending. */
-export interface Share {
+interface Share {
   readonly source: ClusterNode;
   readonly slots: readonly number[];
 }
@@ -100,7 +100,7 @@ function masterWith(topology: Topology, id: string): ClusterNode {
  * The share of each source, most slots first: proportional, rounded up for the first and down for the others, in
  * single precision like redis-cli. Slots that are already open between a source and the target go first.
  */
-export function divideAmong(sources: readonly ClusterNode[], target: ClusterNode, slots: number): Share[] {
+function divideAmong(sources: readonly ClusterNode[], target: ClusterNode, slots: number): Share[] {
   const total = sources.reduce((sum, { slotCount }) => sum + slotCount, 0);
   const sorted = [...sources].sort((a, b) => b.slotCount - a.slotCount);
   let left = slots;

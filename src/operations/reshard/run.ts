@@ -3,10 +3,10 @@ import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { survey } from '../../execute/survey.ts';
-import { whenSettled } from '../../execute/survey-at-rest.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { whenSettled } from '../../survey/at-rest.ts';
+import { survey } from '../../survey/survey.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
 
 export interface ReshardOptions extends SeededOptions {

@@ -5,7 +5,7 @@ import type { Session } from '../../cli/session.ts';
 import type { Output, Settled } from '../../cli/views/output.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../execute/events.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output = {
   pipe: { event: eventLines },

@@ -1,19 +1,10 @@
 /** Plans the restore of a verified backup to a cluster. Pure. */
+
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
-import { TribError } from '../../core/errors.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
-import type { VerifiedFile } from '../../steps/restore-files/plan.ts';
-
-/** Contents of a verified file. */
-export interface FoundFile extends VerifiedFile {
-  /** Keys in database 0. */
-  readonly keys: number;
-  /** Code of each function library, latin1. */
-  readonly functions: readonly string[];
-  /** Keys in other databases. */
-  readonly otherKeys: number;
-}
+import type { VerifiedFile } from '../../plan/steps/restore-files.ts';
+import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
 
 export interface RestoreRequest {
   readonly files: readonly FoundFile[];
@@ -56,37 +47,6 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
     options: { ...defaultMoveOptions, replace: request.replace },
     steps,
   };
-}
-
-/**
- * Code of each library, by name. Throws a TribError ("unsafe") if files contain different libraries of the same name.
- */
-export function librariesIn(
-  files: readonly { readonly file: string; readonly functions: readonly string[] }[],
-): Map<string, string> {
-  const libraries = new Map<string, string>();
-  for (const { file, functions } of files) {
-    for (const code of functions) {
-      const name = nameOfLibrary(code);
-      const other = libraries.get(name);
-      if (other !== undefined && other !== code) {
-        throw new TribError(
-          'unsafe',
-          `The function library ${name} in ${file} differs from that in an earlier file.`,
-          {
-            hint: 'Restore without functions (--no-functions), then load the right ones with FUNCTION LOAD.',
-          },
-        );
-      }
-      libraries.set(name, code);
-    }
-  }
-  return libraries;
-}
-
-/** Reads the name from the first line of the code: "#!lua name=mylib". */
-function nameOfLibrary(code: string): string {
-  return /^#!\S+\s.*?\bname=(\S+)/.exec(code)?.[1] ?? '(without a name)';
 }
 
 function verifiedOnly(found: FoundFile, allDatabases: boolean): VerifiedFile {

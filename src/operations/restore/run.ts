@@ -6,15 +6,15 @@ import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { Holdable } from '../../execute/backup/holdable.ts';
-import { type ListedFile, listFiles } from '../../execute/backup/list-files.ts';
-import { verifyFile } from '../../execute/backup/verify.ts';
-import { channel } from '../../execute/channel.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import type { SeededOptions, Tools } from '../../execute/options.ts';
-import { surveySettled } from '../../execute/settle.ts';
+import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
-import type { FoundFile } from './plan.ts';
+import { channel } from '../../runtime/channel.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
+import { Holdable } from '../../transfer/backup/holdable.ts';
+import { type ListedFile, listFiles } from '../../transfer/backup/list-files.ts';
+import { verifyFile } from '../../transfer/backup/verify.ts';
 import { planRestore } from './plan.ts';
 
 export interface RestoreOptions extends SeededOptions {

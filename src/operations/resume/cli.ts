@@ -14,10 +14,10 @@ import { capital } from '../../cli/views/terminal/text.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
-import { roughly } from '../../execute/jobs/job-text.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
+import { roughly } from '../../runtime/jobs/job-text.ts';
 import { applyPlan } from '../apply/cli.ts';
 import { look } from '../check/run.ts';
 

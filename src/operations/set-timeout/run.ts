@@ -2,11 +2,11 @@
 
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { survey } from '../../execute/survey.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { notSaved } from '../../steps/set-node-timeout/run.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { notSaved } from '../../steps/set-node-timeout.ts';
+import { survey } from '../../survey/survey.ts';
 import { planSetTimeout } from './plan.ts';
 
 export interface SetTimeoutOptions extends SeededOptions {

@@ -4,14 +4,14 @@ import type { Colour, Paint } from '../../cli/style.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import { mapCells, mapRows, mastersInMap } from '../../cli/views/slot-map.ts';
 import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
-import type { SlotLoad } from '../../execute/slot-load.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { SlotLoad } from '../../survey/slot-load.ts';
 import type { SlotHeat } from './run-heat.ts';
 
 const levels = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 const idle = '·';
-const mostNamed = 10;
+const maxNamed = 10;
 
 interface Load {
   readonly cpu: number;
@@ -43,7 +43,7 @@ export function heatLines({ topology, load }: SlotHeat, paint: Paint): string[] 
     '',
     ...(all === 0 ? ['No slot had any load during the measurement.'] : ['Hottest slots:']),
     ...hottest(load)
-      .slice(0, mostNamed)
+      .slice(0, maxNamed)
       .map((slot) => {
         const owner = owners[slot];
         const name = owner === undefined ? 'no master' : nameOfNode(owner);

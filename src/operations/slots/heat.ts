@@ -2,7 +2,7 @@
 
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
-import { EVENTS_VERSION } from '../../execute/events.ts';
+import { EVENTS_VERSION } from '../../runtime/events.ts';
 import { heatData, heatLines } from './heat-map.ts';
 import { slotHeat } from './run-heat.ts';
 

@@ -1,9 +1,9 @@
 /** Measures the load of every slot of a cluster. Changes nothing. */
 import type { Topology } from '../../cluster/topology.ts';
-import { openPool } from '../../execute/open-pool.ts';
-import type { SeededOptions } from '../../execute/options.ts';
-import { measureLoad, type SlotLoad } from '../../execute/slot-load.ts';
-import { survey } from '../../execute/survey.ts';
+import { openPool } from '../../runtime/open-pool.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { measureLoad, type SlotLoad } from '../../survey/slot-load.ts';
+import { survey } from '../../survey/survey.ts';
 
 export interface SlotHeat {
   readonly topology: Topology;

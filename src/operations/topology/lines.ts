@@ -4,9 +4,9 @@ import type { Session } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { movedText, stepLines } from '../../cli/views/plan-lines.ts';
 import { notice, paragraph } from '../../cli/views/terminal/text.ts';
-import type { TribEvent } from '../../execute/events.ts';
+import type { DifferenceKind } from '../../plan/reports.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 import { output as create, preview } from '../create/lines.ts';
-import type { DifferenceKind } from './plan-differences.ts';
 
 /** Like a patch: + missing in the cluster, - not in the file, ~ different. */
 const signs: Readonly<Record<DifferenceKind, '+' | '-' | '~'>> = {

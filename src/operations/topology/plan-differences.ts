@@ -1,38 +1,14 @@
 /** Finds the differences between a layout and a cluster. Pure. */
+
 import { type Layout, type LayoutNode, placementWarnings } from '../../cluster/layout.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { balance } from '../../plan/balance.ts';
+import type { Comparison, Difference, DifferenceKind } from '../../plan/reports.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type Found, type Roster, rosterOf, wantedMasterOf } from './plan-roster.ts';
 
 /** Tolerated deviation from a master's share, in percent: the default threshold of rebalance. */
 export const layoutThresholdPercent = 2;
-
-export type DifferenceKind =
-  /** A node of the layout is not in the cluster. */
-  | 'missing'
-  /** A node of the cluster is not in the layout. */
-  | 'extra'
-  /** The node is in the cluster but does not answer. */
-  | 'unreachable'
-  | 'role'
-  /** The node is a replica of another master. */
-  | 'master'
-  /** The node has more or fewer slots than its weight requires. */
-  | 'slots';
-
-export interface Difference {
-  readonly kind: DifferenceKind;
-  readonly node: Address;
-  /** A sentence. */
-  readonly message: string;
-}
-
-export interface Comparison {
-  readonly differences: readonly Difference[];
-  /** Weak points of the layout itself: a sentence each. */
-  readonly notes: readonly string[];
-}
 
 /** Throws a TribError ("usage") if the numbers of the layout cannot be met. */
 export function compareLayout(layout: Layout, found: Found): Comparison {

@@ -21,8 +21,8 @@ import {
   refTo,
   type Step,
 } from '../../plan/plan.ts';
+import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { moveStep, type Transfer } from '../../steps/move-slots/plan.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';

@@ -7,10 +7,10 @@ import type { Layout } from '../../cluster/layout.ts';
 import { isSettled } from '../../cluster/merge.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
-import { newcomerOf } from '../../execute/newcomer.ts';
-import { askNode, survey } from '../../execute/survey.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { askNode, survey } from '../../survey/survey.ts';
+import { newcomerOf } from '../add-node/run-newcomer.ts';
 import type { Found } from './plan-roster.ts';
 
 /**

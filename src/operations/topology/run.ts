@@ -5,13 +5,14 @@ import { type Topology, viewsOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import type { OperationOptions, Tools } from '../../execute/options.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
+import type { Comparison } from '../../plan/reports.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { planCreateAs } from '../create/plan.ts';
 import { mayPromote, runCreatePlan } from '../create/run.ts';
 import { planApplyLayout } from './plan.ts';
-import { type Comparison, compareLayout } from './plan-differences.ts';
+import { compareLayout } from './plan-differences.ts';
 import { type Found, rosterOf } from './plan-roster.ts';
 import { surveyLayout } from './run-survey.ts';
 

@@ -9,14 +9,14 @@ import type { Topology } from '../../cluster/topology.ts';
 import { systemClock } from '../../core/clock.ts';
 import { exitCodes, TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
-import { keptCluster } from '../../local/again.ts';
 import { down } from '../../local/down.ts';
 import { refuseUserName } from '../../local/password.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
 import { defaultDir } from '../../local/state.ts';
-import { type UpRequest, up } from '../../local/up.ts';
 import { stepStarted } from '../create/lines.ts';
 import { downText, localClusterData, type UpSummary, upText } from './lines.ts';
+import { type UpRequest, up } from './run.ts';
+import { keptCluster } from './run-again.ts';
 
 export interface UpFlags extends Omit<UpRequest, 'dir' | 'credentials'> {
   readonly dir: string | undefined;

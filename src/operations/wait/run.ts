@@ -11,12 +11,12 @@ import type { Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../execute/events.ts';
-import type { OperationOptions, SeededOptions, Tools } from '../../execute/options.ts';
-import { type SurveyOptions, survey, unlessSentinel } from '../../execute/survey.ts';
-import { surveyGroup } from '../../execute/survey-sentinels.ts';
 import { isLoading } from '../../protocol/text/server-replies.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, SeededOptions, Tools } from '../../runtime/options.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
+import { surveyGroup } from '../../survey/sentinels.ts';
+import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
 
 export interface WaitOptions extends SeededOptions {
   /** All conditions must hold at the same time. */
@@ -28,7 +28,7 @@ const firstPauseMs = 20;
 const longestPauseMs = 500;
 /** Reply timeout of a node, so that one that hangs does not use up the whole time. */
 const patienceMs = 2000;
-const mostShown = 10;
+const maxShown = 10;
 
 interface Missing {
   readonly condition: Condition;
@@ -109,7 +109,7 @@ async function lookAt(
 }
 
 function notReady(missing: readonly Missing[], timeoutMs: number): TribError {
-  const lines = missing.slice(0, mostShown).map(({ condition, what }) => `${condition}: ${what}`);
+  const lines = missing.slice(0, maxShown).map(({ condition, what }) => `${condition}: ${what}`);
   const more = missing.length - lines.length;
   if (more > 0) lines.push(`and ${more} more`);
   return new TribError('timeout', `The cluster is not ready after ${timeoutMs} ms:\n  ${lines.join('\n  ')}`);

@@ -3,11 +3,11 @@
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession, Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
-import type { LoggedEvent } from '../../execute/watch/changes.ts';
-import type { WatchState } from '../../execute/watch/state.ts';
-import { watch } from '../../execute/watch/watch.ts';
 import { draw } from './draw.ts';
 import { eventLine, stateLine } from './json-line.ts';
+import type { LoggedEvent } from './run/changes.ts';
+import type { WatchState } from './run/state.ts';
+import { watch } from './run/watch.ts';
 import { Screen } from './screen.ts';
 
 export interface WatchFlags {
@@ -94,16 +94,16 @@ async function showLive(
   end: AbortController,
 ): Promise<void> {
   let state: WatchState | undefined;
-  let [scroll, mostScroll] = [0, 0];
+  let [scroll, maxScroll] = [0, 0];
   const show = (): void => {
     if (state === undefined) return;
     const { width, height } = screen;
     const drawing = draw(state, { width, height, scroll, isLive: true }, paint);
-    mostScroll = drawing.mostScroll;
+    maxScroll = drawing.maxScroll;
     screen.show(drawing.lines);
   };
   const scrollBy = (rows: number): void => {
-    scroll = Math.max(0, Math.min(mostScroll, scroll + rows));
+    scroll = Math.max(0, Math.min(maxScroll, scroll + rows));
     show();
   };
   const onKey = (key: string): void => {

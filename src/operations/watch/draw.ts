@@ -5,8 +5,8 @@
 
 import type { Paint } from '../../cli/style.ts';
 import { signsFor, slotCells } from '../../cli/views/slot-map.ts';
-import type { WatchState } from '../../execute/watch/state.ts';
 import { nodeHead, nodeLines } from './node-rows.ts';
+import type { WatchState } from './run/state.ts';
 import {
   eventLines,
   headLine,
@@ -31,7 +31,7 @@ export interface Frame {
 export interface Drawing {
   readonly lines: readonly string[];
   /** Maximum of `scroll`. */
-  readonly mostScroll: number;
+  readonly maxScroll: number;
 }
 
 interface Section {
@@ -42,7 +42,7 @@ interface Section {
   readonly smallest: number;
 }
 
-const mostLinesOfProblem = 2;
+const maxLinesOfProblem = 2;
 
 export function draw(state: WatchState, { width, height, scroll, isLive }: Frame, paint: Paint): Drawing {
   const { group } = state;
@@ -75,18 +75,18 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
     { lines: hot.length, least: 2, smallest: 2 },
   ]);
   const [forNodes = 0, forProblems = 0, forMoves = 0, forEvents = 0, forMap = 0, forHot = 0] = given;
-  const wrapped = problemLines(state, width, mostLinesOfProblem);
+  const wrapped = problemLines(state, width, maxLinesOfProblem);
   const unused = room - given.reduce((sum, lines) => sum + lines, 0);
   const problemsShown = wrapped.length - problems.length <= unused ? wrapped : problems.slice(0, forProblems);
-  const mostScroll = Math.max(0, rows.length - forNodes);
-  const first = Math.min(scroll, mostScroll);
+  const maxScroll = Math.max(0, rows.length - forNodes);
+  const first = Math.min(scroll, maxScroll);
   const mapShown = map.findLast(({ length }) => length <= forMap) ?? [];
   const shown: Line[] = [
     headLine(state, width),
     nodeHead(
       state,
       width,
-      mostScroll === 0 ? undefined : { first: first + 1, last: first + forNodes, of: rows.length },
+      maxScroll === 0 ? undefined : { first: first + 1, last: first + forNodes, of: rows.length },
     ),
     ...rows.slice(first, first + forNodes),
     ...mapShown,
@@ -97,9 +97,9 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
   ];
   if (isLive) {
     while (shown.length < height - 1) shown.push([]);
-    shown.push([['dim', mostScroll === 0 ? 'q: quit' : 'q: quit   ↑ ↓: scroll the nodes']]);
+    shown.push([['dim', maxScroll === 0 ? 'q: quit' : 'q: quit   ↑ ↓: scroll the nodes']]);
   }
-  return { lines: shown.slice(0, height).map((line) => render(line, width, paint)), mostScroll };
+  return { lines: shown.slice(0, height).map((line) => render(line, width, paint)), maxScroll };
 }
 
 /** Number of lines for each section: first the reserved ones, then the rest, in order. */

@@ -1,12 +1,12 @@
 /** Formats the state of a watch as one JSON object. docs/watching.md lists the fields. */
 import { groupData } from '../../cli/views/group/data.ts';
 import { nodeById } from '../../cluster/topology.ts';
-import { EVENTS_VERSION } from '../../execute/events.ts';
-import type { LoggedEvent } from '../../execute/watch/changes.ts';
-import type { NodeState } from '../../execute/watch/node-states.ts';
-import type { WatchState } from '../../execute/watch/state.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { EVENTS_VERSION } from '../../runtime/events.ts';
 import type { Group } from '../../sentinel/group.ts';
+import type { LoggedEvent } from './run/changes.ts';
+import type { NodeState } from './run/node-states.ts';
+import type { WatchState } from './run/state.ts';
 
 /** `events` are those since the previous line. Without a line break. */
 export function stateLine(state: WatchState, events: readonly LoggedEvent[]): string {

@@ -9,10 +9,10 @@ import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, slotOwners } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Severity } from '../../core/severity.ts';
-import type { RunningJob } from '../../execute/jobs/running-jobs.ts';
-import type { MoveState } from '../../execute/watch/moves.ts';
-import type { WatchState } from '../../execute/watch/state.ts';
+import type { RunningJob } from '../../runtime/jobs/running-jobs.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
+import type { MoveState } from './run/moves.ts';
+import type { WatchState } from './run/state.ts';
 import {
   duration,
   type Line,
@@ -139,16 +139,16 @@ export function hotSlotLines({ hotSlots = [], topology }: WatchState, { signOf }
   ];
 }
 
-/** Shows the causes, each error with its first remedy. Wraps each text to at most `mostLines` lines. */
+/** Shows the causes, each error with its first remedy. Wraps each text to at most `maxLines` lines. */
 export function problemLines(
   { findings, topology, group }: WatchState,
   width: number,
-  mostLines: number,
+  maxLines: number,
 ): Line[] {
   const causes = rootFindings(findings);
   if (causes.length === 0) return [];
   const entry = (label: Piece, text: string): Line[] =>
-    wrap(text, width - labelWidth, mostLines).map((line, index) => [
+    wrap(text, width - labelWidth, maxLines).map((line, index) => [
       index === 0 ? label : padEnd('', labelWidth),
       line,
     ]);
@@ -158,7 +158,7 @@ export function problemLines(
     ...(impact === undefined ? [] : entry(['red', padEnd('clients', labelWidth)], impact)),
     ...causes.flatMap((finding) => {
       const { severity, message } = finding;
-      const [remedy] = severity === 'error' && mostLines > 1 ? adviceOf(finding) : [];
+      const [remedy] = severity === 'error' && maxLines > 1 ? adviceOf(finding) : [];
       return [
         ...entry([colourOfSeverity[severity], padEnd(severity, labelWidth)], message),
         ...(remedy === undefined ? [] : entry(['dim', padEnd('remedy', labelWidth)], remedy)),

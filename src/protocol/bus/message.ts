@@ -88,7 +88,7 @@ export interface PublishBody {
 }
 
 /** Corrects a node that claims slots with an outdated config epoch. */
-export interface UpdateBody {
+interface UpdateBody {
   readonly type: 'update';
   readonly nodeId: string;
   readonly configEpoch: number;
@@ -96,7 +96,7 @@ export interface UpdateBody {
 }
 
 /** All data is in the header. */
-export interface BareBody {
+interface BareBody {
   readonly type: 'auth-req' | 'auth-ack' | 'mfstart';
 }
 

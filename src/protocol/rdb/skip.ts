@@ -36,7 +36,7 @@ const FIRST_SPECIAL_SCORE = 253;
 const INTEGER_BYTES = [1, 2, 4];
 const LZF = 3;
 
-export function skipString(reader: ByteReader): void {
+function skipString(reader: ByteReader): void {
   const length = readLengthOrEncoding(reader);
   if (length >= 0) {
     reader.take(length);

@@ -15,7 +15,7 @@ const LZF = -4;
 const ENCODED = 0xc0;
 
 /** The longest string that can be read: V8's limit, slightly less than 512 MiB. */
-export const MAX_STRING_BYTES = constants.MAX_STRING_LENGTH;
+const MAX_STRING_BYTES = constants.MAX_STRING_LENGTH;
 /** Redis does not compress shorter strings. */
 const MIN_COMPRESSED_BYTES = 21;
 

@@ -38,7 +38,7 @@ export interface RdbVectorNode {
   readonly layers: readonly RdbVectorLayer[];
 }
 
-export interface RdbProjection {
+interface RdbProjection {
   readonly inputDimension: number;
   /** A row of 32-bit numbers for each dimension of the stored vectors. */
   readonly matrix: Uint8Array;

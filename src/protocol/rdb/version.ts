@@ -17,7 +17,7 @@ export const VALKEY_RDB_VERSION = 80;
  * From this number on, Redis and Valkey use the same type numbers for different formats. We add VALKEY_TYPES to
  * Valkey's numbers when we read them, and remove it when we write them.
  */
-export const FIRST_OWN_TYPE = 22;
+const FIRST_OWN_TYPE = 22;
 const FIRST_OPCODE = 242;
 export const VALKEY_TYPES = 0x100;
 

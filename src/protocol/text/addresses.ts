@@ -170,6 +170,6 @@ function decode(text: string): string {
 }
 
 /** Removes a possible password, which is the text before an @, from an argument for an error message. */
-export function withoutSecrets(word: string): string {
+function withoutSecrets(word: string): string {
   return word.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@(?!\d+$)/is, '$1***@');
 }

@@ -98,7 +98,7 @@ function parseCount(word: string | undefined, line: string): number {
 }
 
 /** Parses "ip:port@busport[,hostname[,key=value...]]". The ip may be empty or IPv6. Throws NodesTextError. */
-export function parseNodeAddress(
+function parseNodeAddress(
   word: string,
 ): Pick<NodeLine, 'ip' | 'port' | 'busPort' | 'hostname' | 'shardId' | 'humanName'> {
   const [endpoint = '', hostname = '', ...others] = word.split(',');

@@ -13,7 +13,7 @@ export function isAccessDenied(text: string): boolean {
 }
 
 /** A temporary state of the node or the network. */
-export function isPassing(text: string): boolean {
+export function isTemporaryError(text: string): boolean {
   return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);
 }
 
@@ -40,7 +40,7 @@ export function isReadOnly(text: string): boolean {
   return /\bREADONLY\b/.test(text);
 }
 
-export function isKeyTaken(text: string): boolean {
+export function isBusyKeyError(text: string): boolean {
   return /\bBUSYKEY\b/.test(text);
 }
 
@@ -61,13 +61,13 @@ export function needsNoPassword(text: string): boolean {
 }
 
 /** AUTH with a username before 6.0. */
-export function hasNoUsers(text: string): boolean {
+export function isAuthArityError(text: string): boolean {
   return /wrong number of arguments for 'auth'/i.test(text);
 }
 
 // CLUSTER (cluster.c clusterCommand).
 
-export function isNoClusterNode(text: string): boolean {
+export function isClusterDisabledError(text: string): boolean {
   return text.includes('cluster support disabled');
 }
 
@@ -81,7 +81,7 @@ export function isOwnMaster(text: string): boolean {
 }
 
 /** SETSLOT on a replica. */
-export function isNoMaster(text: string): boolean {
+export function isNotMasterError(text: string): boolean {
   return /SETSLOT only with masters/.test(text);
 }
 
@@ -160,7 +160,7 @@ export interface Server {
   readonly isBundled?: boolean | undefined;
 }
 
-export function serverOf(info: InfoFields): Server {
+function serverOf(info: InfoFields): Server {
   return { version: versionText(info), brand: versionOf(info).brand, isBundled: isBundledNode(info) };
 }
 
@@ -240,8 +240,8 @@ export function announcesTakenSlots(version: ServerVersion): boolean {
   return hasTrait(version, 'announces-taken-slots');
 }
 
-/** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see clear-doubts.ts. */
-export function doubtsSlotOwners(version: ServerVersion): boolean {
+/** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
+export function hasStaleClaims(version: ServerVersion): boolean {
   return hasTrait(version, 'doubts-slot-owners');
 }
 

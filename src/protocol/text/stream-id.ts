@@ -90,7 +90,7 @@ function parseUint64(text: string): Uint64 | undefined {
 }
 
 /** In place of the sequence number: the server generates it. */
-export const OPEN_SEQ = '*';
+const OPEN_SEQ = '*';
 
 /** Parses ms-seq, or ms with `missingSeq`. `seq` is undefined for ms-*. Returns undefined if the id is invalid. */
 export function parseId(

@@ -2,12 +2,12 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, askOwnLine, isMaster, ownLineOf } from '../../execute/cluster-nodes.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { demandAll, setSlots } from '../../execute/slot-commands.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
 import { introduce } from '../meet/run.ts';
 
 /** How long to wait for the cluster bus before a MEET speeds it up, and before SETSLOT notifies the node. */
@@ -23,7 +23,7 @@ const pauseMs = 25;
 /** A node that cannot be notified does not fail the step: a later step checks whether all agree. */
 export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<'done' | 'already'> {
   const { owner, slots, nodes } = step;
-  const own = await askOwnLine(context.pool.at(owner.address));
+  const own = await fetchOwnNode(context.pool.at(owner.address));
   const owned = SlotSet.fromRanges(own?.slots ?? []);
   const announced = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
   if (own === undefined || announced.length === 0) return 'already';
@@ -71,7 +71,7 @@ class Announcement {
     let nudged = false;
     for (let rounds = 1; ; rounds++) {
       const waitedMs = clock.monotonicMs() - startMs;
-      const lines = await askLines(this.#client);
+      const lines = await fetchNodes(this.#client);
       const seen = lines.find(({ id }) => id === this.#owner.id);
       const outcome = await this.#notify(lines, seen, waitedMs > busPatienceMs);
       const knowsEpoch = seen !== undefined && seen.configEpoch >= this.#epoch;

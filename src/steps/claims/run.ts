@@ -8,15 +8,15 @@
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, askOwnLine, isMaster, ownLineOf } from '../../execute/cluster-nodes.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { demandAll, setSlots } from '../../execute/slot-commands.ts';
 import type { DropClaim, NodeRef, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { takesUnclaimedImports, versionOf } from '../../protocol/text/server-replies.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
 
 /**
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node
@@ -28,10 +28,10 @@ export async function takeSlots(
 ): Promise<'done' | 'already'> {
   const { pool } = context;
   const client = pool.at(node.address);
-  const lines = await askLines(client);
+  const lines = await fetchNodes(client);
   const own = demandMaster(lines, client);
   const owned = SlotSet.fromRanges(own.slots);
-  const goneTo = target === undefined ? [] : ((await askOwnLine(pool.at(target.address)))?.slots ?? []);
+  const goneTo = target === undefined ? [] : ((await fetchOwnNode(pool.at(target.address)))?.slots ?? []);
   const gone = SlotSet.fromRanges(goneTo);
   const missing = [...SlotSet.fromRanges(slots)].filter((slot) => !owned.has(slot) && !gone.has(slot));
   if (missing.length === 0) return 'already';
@@ -60,7 +60,7 @@ export async function takeSlots(
   if (taker !== undefined && target !== undefined && importsLast) {
     await untilClaimed(taker, node, missing, context);
     // Each node has its own connection to the other. A packet without the claim may arrive on one after the claim on the other.
-    await Promise.all([untilHeard(taker, node.id, context), untilHeard(client, target.id, context)]);
+    await Promise.all([untilPonged(taker, node.id, context), untilPonged(client, target.id, context)]);
     await demandAll(taker, importing);
   }
   return 'done';
@@ -82,7 +82,7 @@ async function untilClaimed(
     context,
     async () => {
       const known = SlotSet.fromRanges(
-        (await askLines(client)).find(({ id }) => id === owner.id)?.slots ?? [],
+        (await fetchNodes(client)).find(({ id }) => id === owner.id)?.slots ?? [],
       );
       return slots.every((slot) => known.has(slot)) ? undefined : 'unknown';
     },
@@ -99,12 +99,12 @@ async function untilClaimed(
  * Waits until all packets that the other node sent on this node's connection before now have arrived. The first reply to a
  * PING may have been sent before now, the second was not.
  */
-async function untilHeard(client: NodeClient, otherId: string, context: StepContext): Promise<void> {
+async function untilPonged(client: NodeClient, otherId: string, context: StepContext): Promise<void> {
   const heard = new Set<number>();
   await poll(
     context,
     async () => {
-      const line = (await askLines(client)).find(({ id }) => id === otherId);
+      const line = (await fetchNodes(client)).find(({ id }) => id === otherId);
       heard.add(line?.pongReceivedMs ?? 0);
       return heard.size > 2 ? undefined : 'silent';
     },
@@ -121,9 +121,9 @@ export async function dropClaim(
   { pool }: StepContext,
 ): Promise<'done' | 'already'> {
   const [loser, winner] = [pool.at(node.address), pool.at(owner.address)];
-  const lines = await askLines(loser);
+  const lines = await fetchNodes(loser);
   const own = demandMaster(lines, loser);
-  const kept = SlotSet.fromRanges(demandMaster(await askLines(winner), winner).slots);
+  const kept = SlotSet.fromRanges(demandMaster(await fetchNodes(winner), winner).slots);
   const claimed = SlotSet.fromRanges(own.slots);
   const both = [...SlotSet.fromRanges(slots)].filter((slot) => claimed.has(slot) && kept.has(slot));
   if (both.length === 0) return 'already';

@@ -4,9 +4,9 @@
  * CLUSTERDOWN until the delay is over. Source: Redis cluster.c clusterUpdateState.
  */
 import { delay } from '../../core/clock.ts';
-import { Interrupted, type StepContext } from '../../execute/context.ts';
-import { askNodeTimeoutMs } from '../../execute/node-timeout.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { askNodeTimeoutMs } from '../../survey/node-timeout.ts';
 
 /** The delay is the node timeout, within these limits. */
 const shortestMs = 500;

@@ -8,10 +8,8 @@ import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLoadedNode } from '../../execute/ask-loaded.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { askNode, askPatiently } from '../../execute/survey.ts';
 import type { NodeRef } from '../../plan/plan.ts';
+import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   handsOverOnlyWrites,
@@ -20,10 +18,12 @@ import {
   isMasterAway,
   versionFrom,
 } from '../../protocol/text/server-replies.ts';
-import { replicate } from '../replicate/run.ts';
-import { waitReplicaSync } from '../wait-replica-sync/run.ts';
+import { askLoadedNode } from '../../runtime/ask-loaded.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { askNode, askPatiently } from '../../survey/survey.ts';
+import { replicate } from '../replicate.ts';
+import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
-import type { Failover, FailoverWay, TakeOver } from './plan.ts';
 import { untilRejoinDelayEnds } from './rejoin-delay.ts';
 
 /**

@@ -14,7 +14,7 @@ interface Lane extends Batch {
 }
 
 /** Contains only names, so this needs little memory; a full batch for each of many masters must fit. */
-const mostKeys = 50_000;
+const maxKeys = 50_000;
 
 export class KeyQueue {
   readonly #lanes = new Map<string, Lane>();
@@ -56,7 +56,7 @@ export class KeyQueue {
 
   /** Resolves when there is room for more keys or the queue has ended. */
   async room(): Promise<void> {
-    while (this.#count >= mostKeys && !this.#ended) await this.#sleep();
+    while (this.#count >= maxKeys && !this.#ended) await this.#sleep();
   }
 
   /** Keys of the longest lane; fewer than `batchKeys` only if no more will come. Undefined at the end. */
@@ -66,7 +66,7 @@ export class KeyQueue {
       for (const lane of this.#lanes.values())
         if (lane.keys.length > (fullest?.keys.length ?? 0)) fullest = lane;
       const wanted = batchKeys();
-      const isFull = this.#count >= mostKeys || this.#ended;
+      const isFull = this.#count >= maxKeys || this.#ended;
       if (fullest !== undefined && (fullest.keys.length >= wanted || isFull)) {
         const keys = fullest.keys.slice(-wanted);
         fullest.keys.length -= keys.length;

@@ -6,16 +6,16 @@
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { compareCopies } from '../../execute/migrate/compare-copies.ts';
-import type { SizeGuard, StayingKey } from '../../execute/migrate/large-keys.ts';
-import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../execute/migrate/migrate.ts';
-import { Patience } from '../../execute/migrate/patience.ts';
-import { Sender } from '../../execute/migrate/sender.ts';
-import { redirectionIn, type SlotOwners } from '../../execute/slot-owners.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isReadOnly, isUnknownCommand, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
+import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
+import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
+import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../transfer/migrate/migrate.ts';
+import { Patience } from '../../transfer/migrate/patience.ts';
+import { Sender } from '../../transfer/migrate/sender.ts';
 import type { Batch } from './key-queue.ts';
 import { newerSource } from './payload-check.ts';
 
@@ -24,7 +24,7 @@ const firstPatienceMs = 5000;
 const whenUnsent =
   'The source must reach the masters at their announced addresses. Imported keys stay in the cluster, and no key is lost.';
 /** Minimum batch size: if so few keys take long, the machine is busy. SizeGuard handles large values. */
-const leastKeys = 32;
+const minKeys = 32;
 
 /** A key that was not imported. */
 export interface LeftKey {
@@ -68,7 +68,7 @@ export class Migrator {
     this.#guard = guard;
     this.#copy = copy;
     this.#context = context;
-    this.#sender = new Sender(guard, context, leastKeys);
+    this.#sender = new Sender(guard, context, minKeys);
   }
 
   /** Number of keys for the next MIGRATE. */

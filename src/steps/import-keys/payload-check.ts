@@ -7,11 +7,11 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotOwners, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { possiblePayloads, versionQuestion } from '../../execute/migrate/payload-version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, parseInfo } from '../../protocol/text/info.ts';
 import { brandedVersion, isBundledNode, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import { possiblePayloads, versionQuestion } from '../../transfer/migrate/payload-version.ts';
 
 /** Number of random keys, of which the smallest is used to keep the transfer short. */
 const drawnKeys = 20;

@@ -5,17 +5,17 @@
  */
 
 import { TribError } from '../../core/errors.ts';
-import { Interrupted, type StepContext } from '../../execute/context.ts';
-import { untilReplicated } from '../../execute/guards/until-ready.ts';
-import { keyLines } from '../../execute/keys-differ.ts';
-import { SizeGuard } from '../../execute/migrate/large-keys.ts';
-import { SlotOwners } from '../../execute/slot-owners.ts';
+import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { untilReplicated } from '../../runtime/guards/until-ready.ts';
+import { SlotOwners } from '../../survey/slot-owners.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
+import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
-import { databasesOfStep, type ImportKeys } from './plan.ts';
 import { inspectSource, poolOfSource } from './source.ts';
 
 /**

@@ -2,11 +2,11 @@
 import { ReplyError, refusal } from '../../client/command.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { TribError } from '../../core/errors.ts';
-import { surveySentinel } from '../../execute/survey-sentinels.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
+import { surveySentinel } from '../../survey/sentinels.ts';
 
 /** Opens connections with the source's own credentials. The caller closes the pool. */
 export function poolOfSource(pool: ClientPool, credentials: Credentials | undefined): ClientPool {

@@ -8,16 +8,16 @@ import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
-import type { StepContext } from '../../execute/context.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
+import type { StepContext } from '../../runtime/context.ts';
 
-const mostNodesInPairs = 16;
-const mostExtraPairs = 500;
+const maxNodesInPairs = 16;
+const maxExtraPairs = 500;
 
 export async function meet({ nodes }: Meet, context: StepContext): Promise<'done'> {
   const pairs: [NodeRef, NodeRef][] = [];
   for (const [index, node] of nodes.entries()) {
-    for (let back = 1; back <= index; back = nodes.length <= mostNodesInPairs ? back + 1 : back * 2) {
+    for (let back = 1; back <= index; back = nodes.length <= maxNodesInPairs ? back + 1 : back * 2) {
       pairs.push([node, nodes[index - back] as NodeRef]);
     }
   }
@@ -53,7 +53,7 @@ export function introduceSome(
   pairs: readonly (readonly [NodeRef, NodeRef])[],
   context: StepContext,
 ): Promise<void> {
-  return introduce(pairs.slice(0, mostExtraPairs), context);
+  return introduce(pairs.slice(0, maxExtraPairs), context);
 }
 
 async function meetCommand({ address, busPort }: NodeRef, client: NodeClient): Promise<Command> {

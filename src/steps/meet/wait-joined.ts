@@ -5,12 +5,12 @@
 import { isIP } from 'node:net';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { askNode } from '../../execute/survey.ts';
 import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { askNode } from '../../survey/survey.ts';
 import { introduceSome } from './run.ts';
 
 /** A missing link between two nodes, and the state of the connection. */

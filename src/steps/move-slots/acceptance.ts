@@ -4,13 +4,13 @@
  */
 import type { Command } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
-import { askOwnLine } from '../../execute/cluster-nodes.ts';
-import { databasesOf, lackingDatabases } from '../../execute/databases.ts';
-import { possiblePayloads, readsVersion, versionQuestion } from '../../execute/migrate/payload-version.ts';
-import { setSlots, setStable } from '../../execute/slot-commands.ts';
-import { keysIn, listKeys } from '../../execute/slot-keys.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { brandedVersion, isBundledNode } from '../../protocol/text/server-replies.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { databasesOf, lackingDatabases } from '../../survey/databases.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { possiblePayloads, readsVersion, versionQuestion } from '../../transfer/migrate/payload-version.ts';
+import { setSlots, setStable } from '../../transfer/slot-commands.ts';
 import type { Ends } from './ends.ts';
 
 /** `slots`: slots with keys. Throws a TribError ("unsafe"). */
@@ -44,7 +44,7 @@ async function acceptsAny(ends: Ends, slot: number, key: Buffer, payload: Buffer
  * opened for this and closed in the same pipeline, unless it was open.
  */
 async function accepts({ step, target }: Ends, slot: number, key: Buffer, payload: Buffer): Promise<boolean> {
-  const own = await askOwnLine(target);
+  const own = await fetchOwnNode(target);
   const isOpen = own?.importing.some((open) => open.slot === slot) === true;
   const commands: Command[] = [
     ...(isOpen ? [] : setSlots([slot], 'IMPORTING', step.source.id)),

@@ -4,8 +4,6 @@
  */
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
-import { databasesOf } from '../../execute/databases.ts';
-import { askReadsVersion, askWrittenVersion } from '../../execute/migrate/payload-version.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -18,6 +16,8 @@ import {
   mayHaveLostWrites,
 } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { databasesOf } from '../../survey/databases.ts';
+import { askReadsVersion, askWrittenVersion } from '../../transfer/migrate/payload-version.ts';
 import type { Ends } from './ends.ts';
 
 interface Failure {

@@ -7,8 +7,6 @@ import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines } from '../../execute/cluster-nodes.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
@@ -20,6 +18,8 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
   bufferOverruns,
@@ -234,7 +234,7 @@ export class AtomicMover {
   /** True if the target reports that it owns the slots. */
   async #isOwned(slots: readonly SlotRange[]): Promise<boolean> {
     const { target, step } = this.#ends;
-    return ownsAll(step.target.id, slots, await askLines(target));
+    return ownsAll(step.target.id, slots, await fetchNodes(target));
   }
 
   /** Waits until both nodes report the target as owner of the slots. */
@@ -243,7 +243,7 @@ export class AtomicMover {
     await poll(
       { ...this.#context, signal: undefined },
       async () => {
-        const views = await Promise.all([askLines(target), unlessLoading(askLines(source))]);
+        const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
         const lacks = views.findIndex(
           (lines) => lines !== undefined && !ownsAll(step.target.id, slots, lines),
         );

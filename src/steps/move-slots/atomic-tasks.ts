@@ -6,8 +6,6 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
@@ -20,6 +18,8 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import type { Ends } from './ends.ts';
 
 export type TaskEnds = Pick<Ends, 'source' | 'target'>;
@@ -85,7 +85,7 @@ export async function untilIdle({ source, target }: TaskEnds, context: StepConte
 }
 
 async function hasLostTarget(client: NodeClient, { targetId }: SlotMigration): Promise<boolean> {
-  const line = (await askLines(client)).find(({ id }) => id === targetId);
+  const line = (await fetchNodes(client)).find(({ id }) => id === targetId);
   return !isMaster(line) || isFailing(line);
 }
 

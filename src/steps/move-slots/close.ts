@@ -6,25 +6,25 @@ import type { Command, Reply } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, clusterNodes, isMaster } from '../../execute/cluster-nodes.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { emptinessQuestions, keysLeft } from '../../execute/slot-keys.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { clusterNodes, fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { emptinessCommands, keysLeft } from '../../survey/slot-keys.ts';
 import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
 import { giveToTarget, learnsOwner, notifySource, untilReplicasKnow } from './set-slot.ts';
 
 /** A new epoch may still be propagating, so a difference counts only if it persists. */
-const doubtTries = 30;
-const doubtPauseMs = 100;
+const maxTries = 30;
+const retryPauseMs = 100;
 /** Nodes report a new epoch with their next PING, within half a node timeout; a MEET carries it at once. */
 const meetAtTry = 3;
 
 /** Commands that check on the source whether migrating slots are empty. */
-export function closingQuestions(slots: readonly number[]): Command[] {
-  return [...emptinessQuestions(slots), clusterNodes];
+export function closingCommands(slots: readonly number[]): Command[] {
+  return [...emptinessCommands(slots), clusterNodes];
 }
 
 /** Slots that cannot be closed yet. */
@@ -52,7 +52,7 @@ export class Closer {
   /** IDs of the target's replicas that do not answer. */
   readonly #silentReplicas = new Set<string>();
 
-  /** `cleared`: resolves when the target has no stale bits (see clear-doubts.ts). */
+  /** `cleared`: resolves when the target has no stale bits (see redis70-stale-claims.ts). */
   constructor(ends: Ends, context: StepContext, cleared: Promise<void>) {
     this.#ends = ends;
     this.#context = context;
@@ -72,7 +72,7 @@ export class Closer {
   }
 
   /**
-   * Gives the empty ones of the open slots to the target. `answers`: the source's replies to closingQuestions. Throws
+   * Gives the empty ones of the open slots to the target. `answers`: the source's replies to closingCommands. Throws
    * a TribError ("unsafe") if a node has changed.
    */
   async close(slots: readonly number[], answers: readonly Reply[], notify: NotifySource): Promise<Unclosed> {
@@ -81,7 +81,7 @@ export class Closer {
     const empty = slots.filter((_, index) => counts[index] === 0);
     const held = slots.filter((_, index) => counts[index] !== 0);
     if (empty.length === 0) return { held, late: [] };
-    const lines = askedAgain ? await askLines(source) : parseNodes(String(answers.at(-1)));
+    const lines = askedAgain ? await fetchNodes(source) : parseNodes(String(answers.at(-1)));
     await verifyEnds(this.#ends, empty, lines, this.#context);
     await giveToTarget(this.#ends, empty);
     await untilReplicasKnow(this.#ends, empty, this.#silentReplicas, this.#context);
@@ -92,7 +92,7 @@ export class Closer {
   async closeDrained(slots: readonly number[], notify: NotifySource): Promise<Unclosed> {
     if (slots.length === 0) return { held: [], late: [] };
     await this.ready();
-    const answers = await this.#ends.source.pipeline(closingQuestions(slots), { repeatable: true });
+    const answers = await this.#ends.source.pipeline(closingCommands(slots), { repeatable: true });
     return this.close(slots, answers, notify);
   }
 
@@ -117,9 +117,9 @@ async function verifyEnds(
 ): Promise<void> {
   let sourceLines = firstSourceLines;
   for (let tries = 1; ; tries++) {
-    const doubt = doubtAbout(ends, slots, sourceLines, await askLines(ends.target));
+    const doubt = findUnsafeState(ends, slots, sourceLines, await fetchNodes(ends.target));
     if (doubt === undefined) return;
-    if (tries === doubtTries) {
+    if (tries === maxTries) {
       throw new TribError(
         'unsafe',
         `Slots ${formatRanges(rangesOf(slots), ',')} were not moved, to avoid losing keys: ${doubt.reason}.`,
@@ -128,8 +128,8 @@ async function verifyEnds(
     }
     if (tries === meetAtTry && doubt.isEpoch === true)
       await introduce([[ends.step.source, ends.step.target]], context);
-    await delay(context.clock, doubtPauseMs);
-    sourceLines = await askLines(ends.source);
+    await delay(context.clock, retryPauseMs);
+    sourceLines = await fetchNodes(ends.source);
   }
 }
 
@@ -144,7 +144,7 @@ interface Doubt {
  * MIGRATING state, and the new master accepts keys that the target's claim would delete. Then one node sees another
  * epoch, role or state.
  */
-function doubtAbout(
+function findUnsafeState(
   { step }: Ends,
   slots: readonly number[],
   sourceLines: readonly NodeLine[],

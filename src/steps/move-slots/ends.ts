@@ -7,15 +7,15 @@ import { ConnectionLost } from '../../client/command.ts';
 import { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { targetForSource } from '../../execute/migrate/target-for-source.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import type { Shard } from '../../plan/shards.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { takeUnclaimed } from './set-slot.ts';
 
 /**
@@ -101,8 +101,8 @@ async function prepare(
     context,
     async () => {
       const [ofSource, ofTarget, infoOfSource, infoOfTarget] = await Promise.all([
-        askLines(source),
-        askLines(target),
+        fetchNodes(source),
+        fetchNodes(target),
         source.demand(['INFO', 'server'], { repeatable: true }),
         target.demand(['INFO', 'server'], { repeatable: true }),
       ]);
@@ -153,7 +153,7 @@ function addressOf({ ip, hostname, port }: NodeLine): Address {
 /** Why another master is not ready. One that is down may be about to fail over. */
 async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<string | undefined> {
   try {
-    return whyNotReady(step, other.address, await askLines(other));
+    return whyNotReady(step, other.address, await fetchNodes(other));
   } catch (error) {
     if (error instanceof ConnectionLost) return `${formatAddress(other.address)} is unreachable`;
     throw error;

@@ -9,9 +9,6 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { countKeys } from '../../execute/slot-keys.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { needsMigrate } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -19,6 +16,9 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { disagreesAboutOwner, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 import { migrationList, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { AtomicMover } from './atomic-mover.ts';
@@ -128,7 +128,7 @@ export async function moveAtomically(
  * The context for moving the rest with MIGRATE after an atomic migration failed. Throws the error if MIGRATE cannot
  * help or the operator requires atomic migration.
  */
-export function goOnWithMigrate(error: AtomicMigrationFailed, context: StepContext): StepContext {
+export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepContext): StepContext {
   const { moveOptions, emit } = context;
   if (moveOptions.engine !== 'auto') throw error;
   const { allowsMigrate, advice, code } = error.failure;
@@ -201,7 +201,7 @@ async function endMigrationElsewhere(
   mover: AtomicMover,
   migration: SlotMigration,
 ): Promise<void> {
-  const line = (await askLines(source)).find(({ id }) => id === migration.targetId);
+  const line = (await fetchNodes(source)).find(({ id }) => id === migration.targetId);
   if (!isMaster(line) || isFailing(line)) return mover.cancel(migration);
   const from = formatAddress(source.address);
   throw new TribError(

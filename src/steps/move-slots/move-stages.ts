@@ -4,16 +4,16 @@
  * gossip.
  */
 
-import type { StepContext } from '../../execute/context.ts';
-import { databasesOf } from '../../execute/databases.ts';
-import { SizeGuard } from '../../execute/migrate/large-keys.ts';
-import { SlotDrainer } from '../../execute/migrate/slot-drainer.ts';
-import { countKeys, keysIn, listKeys } from '../../execute/slot-keys.ts';
-import type { SlotKeys } from '../../execute/stuck-slot.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { databasesOf } from '../../survey/databases.ts';
+import { countKeys, keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
+import { SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
+import type { SlotKeys } from '../../transfer/stuck-slot.ts';
 import { refuseUnacceptable } from './acceptance.ts';
-import { type Closer, closingQuestions } from './close.ts';
+import { type Closer, closingCommands } from './close.ts';
 import type { Ends, Stages } from './ends.ts';
 import { notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
 import { type Moved, moveFullSlots, type OpenableSlot } from './slot-stream.ts';
@@ -151,7 +151,7 @@ async function moveEmptySlots(
       const batch = slots.slice(next, next + emptyBatchSlots);
       next += batch.length;
       await closer.ready();
-      const answers = await openSlots(ends, batch, closingQuestions(batch));
+      const answers = await openSlots(ends, batch, closingCommands(batch));
       const { held, late } = await closer.close(batch, answers, 'setslot');
       const unclosed = new Set([...held, ...late]);
       refilled.push(...held);

@@ -5,23 +5,23 @@
 
 import { ConnectionLost } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
-import type { StepContext } from '../../execute/context.ts';
-import type { TribEvent } from '../../execute/events.ts';
-import { untilTargetServes } from '../../execute/guards/until-ready.ts';
-import { KeysDiffer } from '../../execute/keys-differ.ts';
-import { demandAll, setSlots } from '../../execute/slot-commands.ts';
-import { countKeys } from '../../execute/slot-keys.ts';
-import { KeysStay } from '../../execute/stuck-slot.ts';
-import { presenceOf } from '../../execute/temporary-settings.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { untilTargetServes } from '../../runtime/guards/until-ready.ts';
+import { presenceOf } from '../../runtime/temporary-settings.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import { KeysDiffer } from '../../transfer/keys-differ.ts';
+import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
+import { KeysStay } from '../../transfer/stuck-slot.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { clearEarlierTasks } from './atomic-tasks.ts';
-import { chooseDecoyOwner, clearStaleBits } from './clear-doubts.ts';
 import { Closer } from './close.ts';
 import { closeEnds, type Ends, prepareEnds } from './ends.ts';
-import { chooseDialect, goOnWithMigrate, moveAtomically } from './move-atomically.ts';
+import { chooseDialect, fallBackToMigrate, moveAtomically } from './move-atomically.ts';
 import { moveStages } from './move-stages.ts';
+import { chooseDecoyOwner, clearStaleBits } from './redis70-stale-claims.ts';
 import { openSlots } from './set-slot.ts';
 import { stopMove } from './stop.ts';
 
@@ -50,7 +50,7 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       const next = await (context.failovers?.followFailure(step, context) ?? step);
       if (next === undefined) return 'done';
       if (next !== step) step = next;
-      else if (error instanceof AtomicMigrationFailed) moving = goOnWithMigrate(error, moving);
+      else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
       else if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
       else if (++returns > maxReturns || !(await bothAnswer(step, context))) throw error;
     }

@@ -16,8 +16,18 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { pollFor, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { askLines, isMaster } from '../../execute/cluster-nodes.ts';
-import type { StepContext } from '../../execute/context.ts';
+import type { MoveSlots } from '../../plan/plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import {
+  announcesTakenSlots,
+  holdsKeys,
+  isLoading,
+  isNotMasterError,
+  replicatesSetSlot,
+  versionOf,
+} from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import {
   demandAll,
   demandAtOnce,
@@ -27,17 +37,7 @@ import {
   sendUntilReplicated,
   setSlots,
   setStable,
-} from '../../execute/slot-commands.ts';
-import type { MoveSlots } from '../../plan/plan.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import {
-  announcesTakenSlots,
-  holdsKeys,
-  isLoading,
-  isNoMaster,
-  replicatesSetSlot,
-  versionOf,
-} from '../../protocol/text/server-replies.ts';
+} from '../../transfer/slot-commands.ts';
 import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
 
@@ -103,7 +103,7 @@ export async function giveToTarget(
  * them then. The target's keys in them are gone. Returns these slots.
  */
 export async function retakeLostSlots({ step, target }: Ends, slots: readonly number[]): Promise<number[]> {
-  const own = (await askLines(target)).find(({ id }) => id === step.target.id);
+  const own = (await fetchNodes(target)).find(({ id }) => id === step.target.id);
   const owned = SlotSet.fromRanges(own?.slots ?? []);
   const lost = slots.filter((slot) => !owned.has(slot));
   if (lost.length > 0 && isMaster(own)) await takeUnclaimed(step, target, lost);
@@ -141,7 +141,7 @@ export async function learnsOwner(
 ): Promise<boolean> {
   const polling = { timeoutMs: busPatienceMs, pauseMs: firstPauseMs, longestPauseMs: busPatienceMs };
   const learnt = await pollFor(clock, polling, async () => {
-    const lines = await askLines(node).catch((error: unknown) => {
+    const lines = await fetchNodes(node).catch((error: unknown) => {
       // The node is unreachable, or loading data as a new replica.
       if (error instanceof TribError) return undefined;
       throw error;
@@ -170,7 +170,7 @@ export async function untilReplicasKnow(
   context: StepContext,
 ): Promise<void> {
   const { step, target, targetInfo } = ends;
-  const lines = await askLines(target);
+  const lines = await fetchNodes(target);
   const configEpoch = lines.find(({ id }) => id === step.target.id)?.configEpoch;
   const replicas = lines.filter(
     (line) =>
@@ -225,7 +225,7 @@ export async function notifySource(
 
 /** A source without slots becomes a replica of the target, and may be loading its data. */
 function isReplicaNow({ message }: ReplyError): boolean {
-  return isLoading(message) || isNoMaster(message);
+  return isLoading(message) || isNotMasterError(message);
 }
 
 /** Ensures that the other masters know the new owner of the slots. Their failures do not fail the move. */

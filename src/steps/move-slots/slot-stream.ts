@@ -3,10 +3,10 @@
  * commands, and closes drained slots in batches. Every opened slot is finished.
  */
 import { ReplyError } from '../../client/command.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { databasesIn, keyspaceQuestion } from '../../execute/databases.ts';
-import type { OpenedKeys, SlotDrainer } from '../../execute/migrate/slot-drainer.ts';
-import { StuckSlot } from '../../execute/stuck-slot.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
+import type { OpenedKeys, SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
+import { StuckSlot } from '../../transfer/stuck-slot.ts';
 import type { Closer, NotifySource } from './close.ts';
 import type { Ends } from './ends.ts';
 import { openSlots } from './set-slot.ts';
@@ -25,9 +25,9 @@ export type Moved = (slot: number, keys: number) => void;
 /** Concurrent MIGRATE commands: while one runs, the others are queued on the source, so it never waits for trib. */
 const lanes = 3;
 /** Limit of open slots in all stages: enough to continue while the first ones wait to be closed (close.ts). */
-const mostOpenSlots = 128;
+const maxOpenSlots = 128;
 /** Limit for large slots, in MIGRATE batches of the current size: an interruption must finish all open slots. */
-const mostOpenBatches = 80;
+const maxOpenBatches = 80;
 /** Factor for both limits while no slot can be closed yet. */
 const moreAtFirst = 3;
 const slotsOpenedAtOnce = 32;
@@ -143,14 +143,14 @@ class SlotStream {
   #openAhead(): void {
     if (this.#opening !== undefined || this.#stopped || this.#ready.length >= slotsOpenedAtOnce / 2) return;
     const factor = this.#closer.isReady ? 1 : moreAtFirst;
-    const mostKeys = factor * mostOpenBatches * this.#drainer.batchKeys;
+    const maxKeys = factor * maxOpenBatches * this.#drainer.batchKeys;
     const batch: OpenableSlot[] = [];
     for (;;) {
       const [slot] = this.#pending;
       if (slot === undefined || batch.length === slotsOpenedAtOnce) break;
-      if (this.#openSlots >= factor * mostOpenSlots) break;
+      if (this.#openSlots >= factor * maxOpenSlots) break;
       // If no slot is open, open the next one whatever its size.
-      if (this.#openSlots > 0 && this.#openKeys + slot.keys > mostKeys) break;
+      if (this.#openSlots > 0 && this.#openKeys + slot.keys > maxKeys) break;
       this.#pending.shift();
       batch.push(slot);
       this.#openSlots++;
@@ -168,7 +168,7 @@ class SlotStream {
     const numbers = batch.map(({ slot }) => slot);
     const answers = await openSlots(this.#ends, numbers, [
       ...numbers.map((slot) => this.#drainer.listKeys(slot)),
-      keyspaceQuestion,
+      keyspaceCommand,
     ]);
     const keyspace = answers.at(-1);
     for (const [index, slot] of batch.entries()) {

@@ -1,15 +1,15 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
 import { TribError } from '../../core/errors.ts';
-import { askOwnLine, isMaster } from '../../execute/cluster-nodes.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { ReplicasBehind } from '../../execute/guards/stops.ts';
-import { demandAll, SetSlotNotReplicated, setSlots, setStable } from '../../execute/slot-commands.ts';
-import { countKeys } from '../../execute/slot-keys.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { ReplicasBehind } from '../../runtime/guards/stops.ts';
+import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import { demandAll, SetSlotNotReplicated, setSlots, setStable } from '../../transfer/slot-commands.ts';
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
@@ -24,8 +24,8 @@ export async function stopMove(step: MoveSlots, error: TribError, context: StepC
 async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepContext): Promise<number[]> {
   const [source, target] = [pool.at(step.source.address), pool.at(step.target.address)];
   const [giver, taker, info] = await Promise.all([
-    askOwnLine(source),
-    askOwnLine(target),
+    fetchOwnNode(source),
+    fetchOwnNode(target),
     target.demand(['INFO', 'server']),
   ]);
   if (!isMaster(giver) || !isMaster(taker)) return [];

@@ -1,6 +1,8 @@
 /** Builds the errors for keys that were not moved and for keys that a server bug destroyed. */
 import { TribError } from '../../core/errors.ts';
-import { differOnTwoNodes, type KeysDiffer, keyLines, keysOfSlots } from '../../execute/keys-differ.ts';
+import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { differOnTwoNodes, type KeysDiffer, keyLines, keysOfSlots } from '../../transfer/keys-differ.ts';
 import {
   allowMore,
   keysSkipped,
@@ -9,9 +11,7 @@ import {
   type SlotKeys,
   type StuckSlot,
   stuckBecause,
-} from '../../execute/stuck-slot.ts';
-import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+} from '../../transfer/stuck-slot.ts';
 import type { Ends } from './ends.ts';
 
 /** The error for slots that stay open. Differing keys are reported before others. */

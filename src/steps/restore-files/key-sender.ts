@@ -7,20 +7,20 @@
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { outOfMemory } from '../../execute/guards/stops.ts';
-import { refuseOversized } from '../../execute/migrate/oversized.ts';
-import { Patience } from '../../execute/migrate/patience.ts';
-import { redirectionIn, type SlotOwners } from '../../execute/slot-owners.ts';
 import { isSameObject, objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import {
-  isKeyTaken,
+  isBusyKeyError,
   isOutOfMemory,
   isRefusedForNow,
   isUnreadablePayload,
 } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { outOfMemory } from '../../runtime/guards/stops.ts';
+import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
+import { refuseOversized } from '../../transfer/migrate/oversized.ts';
+import { Patience } from '../../transfer/migrate/patience.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
@@ -120,7 +120,7 @@ export class KeySender {
     for (const [index, entry] of entries.entries()) {
       const reply = replies[index] ?? null;
       if (!(reply instanceof ReplyError)) written++;
-      else if (isKeyTaken(reply.message)) busy.push(entry);
+      else if (isBusyKeyError(reply.message)) busy.push(entry);
       else if (reply.code === 'ASK') written += await this.#sendAsking(place, entry, reply, round);
       else this.#judge(place, entry, reply, round);
     }
@@ -142,7 +142,7 @@ export class KeySender {
     const reply = replies?.[1] ?? null;
     if (replies === undefined) round.retry(entry, round.reason);
     else if (!(reply instanceof ReplyError)) return 1;
-    else if (isKeyTaken(reply.message)) await this.#compareSome(target, [entry], round, true);
+    else if (isBusyKeyError(reply.message)) await this.#compareSome(target, [entry], round, true);
     else this.#judge(target, entry, reply, round);
     return 0;
   }

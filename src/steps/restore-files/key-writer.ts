@@ -1,12 +1,13 @@
 /**
  * Collects restored keys into batches for the masters of their slots, and sends batches to all masters concurrently.
  */
-import type { StepContext } from '../../execute/context.ts';
-import type { SlotOwners } from '../../execute/slot-owners.ts';
+
 import { payloadOf } from '../../protocol/rdb/raw-object.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import type { SlotOwners } from '../../survey/slot-owners.ts';
 import { batchBytes, type Entry, KeySender, type KeysWritten, nameOf } from './key-sender.ts';
 
 /** Size of a pipeline to one master, besides `batchBytes`. */

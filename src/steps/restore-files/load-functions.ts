@@ -1,11 +1,11 @@
 /** Loads the function libraries of a backup into every master that lacks them. */
 import { TribError } from '../../core/errors.ts';
-import { readItems, refuseChanged } from '../../execute/backup/verify.ts';
-import type { StepContext } from '../../execute/context.ts';
-import { librariesIn } from '../../operations/restore/plan.ts';
+import type { LoadFunctions } from '../../plan/steps/restore-files.ts';
+import { librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { librariesOf } from '../copy-functions/run.ts';
-import type { LoadFunctions } from './plan.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
+import { librariesOf } from '../copy-functions.ts';
 
 /** Throws a TribError ("unsafe") before anything is loaded if a master has another library of the same name. */
 export async function loadFunctions(

@@ -5,16 +5,16 @@
 
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import { commonPayloadVersion, formatsOf } from '../../execute/backup/formats.ts';
-import { readItems, refuseChanged } from '../../execute/backup/verify.ts';
-import { Interrupted, type StepContext } from '../../execute/context.ts';
-import { untilReplicated } from '../../execute/guards/until-ready.ts';
-import { keyLines } from '../../execute/keys-differ.ts';
-import { SlotOwners } from '../../execute/slot-owners.ts';
+import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { objectFor } from '../../protocol/rdb/older-formats.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { untilReplicated } from '../../runtime/guards/until-ready.ts';
+import { SlotOwners } from '../../survey/slot-owners.ts';
+import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
+import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
 import { KeyWriter } from './key-writer.ts';
-import type { RestoreFiles, VerifiedFile } from './plan.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;

@@ -7,11 +7,11 @@
  */
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { askPatiently } from '../../execute/survey.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { askPatiently } from '../../survey/survey.ts';
 import { introduceSome } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */

@@ -3,10 +3,10 @@
  * master. A new master refuses clients for its node timeout (at most 5 s).
  */
 import { TribError } from '../../core/errors.ts';
-import { poll, type StepContext } from '../../execute/context.ts';
-import { askPatiently } from '../../execute/survey.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { askPatiently } from '../../survey/survey.ts';
 
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
   let rounds = 0;

@@ -2,11 +2,11 @@
 import type { ClientPool } from '../../client/pool.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { askNode } from '../../execute/survey.ts';
 import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Credentials } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { askNode } from '../../survey/survey.ts';
 import { type ClusterReport, type RestartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 

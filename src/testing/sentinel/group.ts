@@ -1,7 +1,7 @@
 /** A master with replicas and Sentinels inside a test process, with simulated faults. */
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { MASTER_NAME, sentinelFile } from '../../local/group.ts';
+import { MASTER_NAME, sentinelFile } from '../../operations/up/run-group.ts';
 import { TestGroup } from '../group.ts';
 import { startAll, startOnFreePorts } from '../in-process/free-ports.ts';
 import { Network, settle } from '../in-process/network.ts';

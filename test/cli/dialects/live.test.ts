@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterCommands, weightOption } from '../../../src/cli/dialects/redis-cli-table.ts';
-import { type LiveCluster, startAlone } from '../../helpers/clusters.ts';
-import { needs } from '../../helpers/engines.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/run.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { type Ran, type RunOptions, redisCli, trib } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const sourcePassword = 'hunter2-is-secret';
 /** Slot 0. */

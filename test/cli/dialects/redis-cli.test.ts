@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { clusterHelp } from '../../../src/cli/dialects/help.ts';
 import { isRedisCli, translateRedisCli } from '../../../src/cli/dialects/redis-cli.ts';
 import { clusterOptions } from '../../../src/cli/dialects/redis-cli-table.ts';
-import { trib } from '../../helpers/run.ts';
+import { trib } from '../../helpers/programs/run.ts';
 
 const wordsOf = (line: string): string[] => line.split(' ').filter((word) => word !== '');
 const translated = (line: string): string => translateRedisCli(wordsOf(line)).argv.join(' ');

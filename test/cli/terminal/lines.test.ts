@@ -5,13 +5,13 @@ import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { planLines } from '../../../src/cli/views/terminal/plans.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
-import type { Finished } from '../../../src/execute/events.ts';
 import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
 import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
-import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/views.ts';
+import type { Finished } from '../../../src/runtime/events.ts';
+import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const written: string[] = [];
 const session = {

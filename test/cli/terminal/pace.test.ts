@@ -1,13 +1,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { RunningJob } from '../../../src/execute/jobs/running-jobs.ts';
 import { isRunning } from '../../../src/local/process.ts';
-import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/clusters.ts';
-import { needs } from '../../helpers/engines.ts';
-import { countOpenSlots, fillSlots } from '../../helpers/filled-slots.ts';
-import { trib } from '../../helpers/run.ts';
-import { startTrib } from '../../helpers/running-program.ts';
-import { until } from '../../helpers/servers.ts';
-import { openTerminal, type Terminal } from '../../helpers/terminal.ts';
+import type { RunningJob } from '../../../src/runtime/jobs/running-jobs.ts';
+import { countOpenSlots, fillSlots } from '../../helpers/data/filled-slots.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { startTrib } from '../../helpers/programs/running-program.ts';
+import { openTerminal, type Terminal } from '../../helpers/programs/terminal.ts';
+import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const slots = 200;
 const keysEach = 20;

@@ -3,8 +3,8 @@ import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { type Look, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
 import { findProblems } from '../../../src/cluster/health.ts';
 import type { Topology } from '../../../src/cluster/topology.ts';
-import type { MovingSlots } from '../../../src/execute/moving-slots.ts';
-import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/views.ts';
+import type { MovingSlots } from '../../../src/runtime/jobs/moving-slots.ts';
+import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), accessWords: [] as string[] };
 

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type LiveCluster, startAlone } from '../../helpers/clusters.ts';
-import { loadDataset, makeDataset } from '../../helpers/dataset.ts';
-import { needs } from '../../helpers/engines.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { openTerminal, steady, type Terminal } from '../../helpers/terminal.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { openTerminal, steady, type Terminal } from '../../helpers/programs/terminal.ts';
+import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 /** Replaces counts that depend on when Ctrl-C arrived. */
 function withoutCounts(screen: string): string {

@@ -1,10 +1,10 @@
 /** Compares the notifications with redis-server when a write serves a blocked client. */
 
 import { describe, expect, it } from 'vitest';
-import { type Command, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { Subscriber } from '../../helpers/subscriber.ts';
+import { Subscriber } from '../../helpers/clients/subscriber.ts';
+import { type Command, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 /** `waits` is the command of the blocked client. */
 const scenes: Record<string, { waits: Command; script: readonly Command[] }> = {

@@ -1,8 +1,8 @@
 /** Compares the notifications of hash and set commands, and the number of writes that they count, with redis-server. */
 
 import { describe, expect, it } from 'vitest';
-import { type Command, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type Command, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   hashes: [

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { startPair } from '../../helpers/compat.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { WriteStream } from '../../helpers/write-stream.ts';
+import { startPair } from '../../helpers/compat/compat.ts';
+import { WriteStream } from '../../helpers/fakes/write-stream.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const restoreExpired =
   "return redis.call('RESTORE', KEYS[1], 1, redis.call('DUMP', KEYS[1]), 'REPLACE', 'ABSTTL')";

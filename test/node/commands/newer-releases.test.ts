@@ -1,9 +1,9 @@
 /** Commands and options that Redis and Valkey added after 7.0, compared with the servers that have them. */
 import { describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 const FAR = '99999999999999';
 

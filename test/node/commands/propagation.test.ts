@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Command, type Pair, RawReplies, startPair } from '../../helpers/compat.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { wordsOf } from '../../helpers/words.ts';
-import { WriteStream } from '../../helpers/write-stream.ts';
+import { wordsOf } from '../../helpers/clients/words.ts';
+import { type Command, type Pair, RawReplies, startPair } from '../../helpers/compat/compat.ts';
+import { WriteStream } from '../../helpers/fakes/write-stream.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const FAR = '99999999999999';
 

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { differenceIn } from '../../helpers/differences.ts';
-import { describeOn, needs } from '../../helpers/engines.ts';
-import { startDataTrial, startHashTrial, startRoutingTrial, type Trial } from '../../helpers/trials.ts';
+import { differenceIn } from '../../helpers/compat/differences.ts';
+import {
+  startDataTrial,
+  startHashTrial,
+  startRoutingTrial,
+  type Trial,
+} from '../../helpers/compat/trials.ts';
+import { describeOn, needs } from '../../helpers/servers/engines.ts';
 
 /** `npm run test:commands` runs any number of rounds. */
 const rounds = 16;

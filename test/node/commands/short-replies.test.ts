@@ -2,9 +2,9 @@
 
 import { describe, expect, it } from 'vitest';
 import { allRows } from '../../../src/node/command-list.ts';
-import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
+import { itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 describe('miscellaneous commands', needs('redis-server'), () => {
   const pair = usePair();

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigStore } from '../../../src/node/config/store.ts';
-import { needs } from '../../helpers/engines.ts';
-import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 /** Directives that depend on how each server was started. */
 const ofTheProcess = ['port', 'dir', 'bind', 'save', 'enable-debug-command', 'logfile'];

@@ -8,9 +8,9 @@ import { loadConfigText } from '../../../src/node/config/load.ts';
 import { rewriteConfigFile, rewriteConfigText } from '../../../src/node/config/rewrite.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
 import { startNode } from '../../../src/node/node.ts';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { TextSocket } from '../../helpers/text-socket.ts';
+import { TextSocket } from '../../helpers/clients/text-socket.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const example = `# The first comment
 port 7001

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 const INT64_MAX = '9223372036854775807';
 const INT64_MIN = '-9223372036854775808';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { bounded } from '../../helpers/bounded.ts';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { bounded } from '../../helpers/clients/bounded.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 const key = 'a'.repeat(500);
 /** A backtracking matcher would need exponential time for this pattern. */

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
-import { allTypeCommands } from '../../helpers/all-types.ts';
-import { bounded } from '../../helpers/bounded.ts';
-import type { RawConnection, RawReply } from '../../helpers/raw-connection.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { bounded } from '../../helpers/clients/bounded.ts';
+import type { RawConnection, RawReply } from '../../helpers/clients/raw-connection.ts';
+import { allTypeCommands } from '../../helpers/data/all-types.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 11);
 const KEYS = 48;

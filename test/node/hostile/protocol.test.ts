@@ -1,9 +1,9 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { bounded } from '../../helpers/bounded.ts';
-import { usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { bounded } from '../../helpers/clients/bounded.ts';
+import { usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 /**
  * Sends these bytes (latin1), ends the stream and returns everything that the server sends until

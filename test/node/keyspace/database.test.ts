@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/node/keyspace/database.ts';
-import { testKeyspace } from '../../helpers/keyspace.ts';
+import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 describe('Database', () => {
   it('reports each change and each new key', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Eviction, evictionLimitMs } from '../../../src/node/keyspace/eviction.ts';
 import { EvictionPool } from '../../../src/node/keyspace/eviction-pool.ts';
-import { type TestKeyspace, testKeyspace } from '../../helpers/keyspace.ts';
+import { type TestKeyspace, testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 const KEYS = 40;
 

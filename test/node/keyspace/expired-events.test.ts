@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
+import { usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 describe('notifications for expired keys', needs('redis-server'), () => {
   const pair = usePair();

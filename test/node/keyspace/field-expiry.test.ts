@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/node/keyspace/database.ts';
 import { ExpiringHash } from '../../../src/node/keyspace/types/hash/expiring-hash.ts';
 import { Hash } from '../../../src/node/keyspace/types/hash/hash.ts';
-import { type TestKeyspace, testKeyspace } from '../../helpers/keyspace.ts';
-import { valueHost } from '../../helpers/values.ts';
+import { valueHost } from '../../helpers/data/values.ts';
+import { type TestKeyspace, testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 const host = valueHost({ 'hash-max-listpack-entries': 8, 'hash-max-listpack-value': 64 });
 

@@ -9,8 +9,8 @@ import { textBytes } from '../../../src/node/keyspace/types/memory.ts';
 import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import type { Value } from '../../../src/node/keyspace/value.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 /** Memory of a fresh copy of the value. */
 function freshBytes(value: Value): number {

@@ -4,7 +4,7 @@ import { BackgroundWork } from '../../../src/node/persistence/background-work.ts
 import { KeyDelay } from '../../../src/node/persistence/key-delay.ts';
 import { RdbEncoder } from '../../../src/node/persistence/rdb-encoder.ts';
 import { reachedPoint, savePoints } from '../../../src/node/persistence/save-points.ts';
-import { testKeyspace } from '../../helpers/keyspace.ts';
+import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 describe('BackgroundWork', () => {
   function scene() {

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { loadAllTypes } from '../../helpers/all-types.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/expiring-hashes.ts';
-import { readData } from '../../helpers/readable-data.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
+import { loadAllTypes } from '../../helpers/data/all-types.ts';
+import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data/expiring-hashes.ts';
+import { readData } from '../../helpers/data/readable-data.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const releases = { 'redis-8': 'redis-8.0', 'valkey-9': 'valkey-9.1' } as const;
 

@@ -3,9 +3,9 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { allTypeCommands } from '../../helpers/all-types.ts';
-import { needs } from '../../helpers/engines.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { allTypeCommands } from '../../helpers/data/all-types.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const IN_AN_HOUR = 3_600_000;
 

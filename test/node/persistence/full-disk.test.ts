@@ -2,11 +2,16 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
-import { needs } from '../../helpers/engines.ts';
-import { keysOfRdb } from '../../helpers/rdb-file.ts';
-import { until } from '../../helpers/servers.ts';
-import { type SmallDisk, skipWithoutSmallDisk, smallDisk, smallDiskNote } from '../../helpers/small-disk.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
+import {
+  type SmallDisk,
+  skipWithoutSmallDisk,
+  smallDisk,
+  smallDiskNote,
+} from '../../helpers/faults/small-disk.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const MISCONF = /^MISCONF Redis is configured to save RDB snapshots/;
 

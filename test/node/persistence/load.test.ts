@@ -6,9 +6,9 @@ import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 const POSITION = { id: 'a'.repeat(40), offset: 1234, streamDb: 1 };
 

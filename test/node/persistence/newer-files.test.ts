@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { recordedFile } from '../../fixtures/rdb/files.ts';
-import { needs } from '../../helpers/engines.ts';
-import { plainOf, readData } from '../../helpers/readable-data.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { plainOf, readData } from '../../helpers/data/readable-data.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 const LATER = 4_102_444_800_000;
 

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { seededRandom, systemRandom } from '../../../src/core/random.ts';
-import { needs } from '../../helpers/engines.ts';
-import { nodeReady, runNode } from '../../helpers/node-process.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { keysOfRdb } from '../../helpers/rdb-file.ts';
-import { until } from '../../helpers/servers.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { nodeReady, runNode } from '../../helpers/servers/node-process.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 /** `npm run test:kills` runs 200 rounds; otherwise only a few. */
 const rounds = process.env['TRIB_KILLS'] === 'all' ? 200 : 8;

@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { keysOfRdb } from '../../helpers/rdb-file.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const MISCONF = /^MISCONF Redis is configured to save RDB snapshots/;
 

@@ -9,7 +9,7 @@ import { RdbEncoder } from '../../../src/node/persistence/rdb-encoder.ts';
 import { Snapshot } from '../../../src/node/persistence/snapshot.ts';
 import type { RdbSource, RdbValue } from '../../../src/protocol/rdb/objects.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
-import { testKeyspace } from '../../helpers/keyspace.ts';
+import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 function encoderOf(databases: readonly Database[]): RdbEncoder {
   return new RdbEncoder({ config: new ConfigStore(), databases, nowMs: 1, functionCodes: [] });

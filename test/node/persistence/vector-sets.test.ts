@@ -3,11 +3,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { describeOn } from '../../helpers/engines.ts';
-import { run } from '../../helpers/expiring-hashes.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
-import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/vector-sets.ts';
+import { run } from '../../helpers/data/expiring-hashes.ts';
+import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 let dir = '';
 const running: Standalone[] = [];

@@ -2,17 +2,17 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
-import { needs } from '../../helpers/engines.ts';
-import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
+import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/clients/write-traffic.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 import {
   contentsOf,
   differences,
   type Standalone,
   type StandaloneEngine,
   startStandalone,
-} from '../../helpers/standalone.ts';
-import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/write-traffic.ts';
+} from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
 let running: Standalone[] = [];

@@ -5,12 +5,12 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
-import { type CuttableLink, cuttableLink } from '../../helpers/cuttable-link.ts';
-import { needs } from '../../helpers/engines.ts';
-import type { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
-import { anyWrite, startTraffic } from '../../helpers/write-traffic.ts';
+import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
+import { type CuttableLink, cuttableLink } from '../../helpers/faults/cuttable-link.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 20261217);
 const CUTS = 4;

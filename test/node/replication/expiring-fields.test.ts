@@ -1,10 +1,10 @@
 /** Replicas of a bundled node stay equal while hash fields expire between the writes of clients. */
 import { afterEach, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { readData } from '../../helpers/readable-data.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
+import { readData } from '../../helpers/data/readable-data.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 let running: Standalone[] = [];
 afterEach(async () => {

@@ -2,12 +2,12 @@
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
-import { itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
-import { anyWrite } from '../../helpers/write-traffic.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { anyWrite } from '../../helpers/clients/write-traffic.ts';
+import { itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
 const closers: (() => unknown)[] = [];

@@ -13,7 +13,7 @@ import { MasterSide, type PsyncRequest } from '../../../src/node/replication/mas
 import { ReplicationStream } from '../../../src/node/replication/stream.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { testKeyspace } from '../../helpers/keyspace.ts';
+import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 const endOfTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import { expect, it } from 'vitest';
-import { until } from '../../helpers/servers.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 /** Sends lines to the server, and returns a function for the bytes received so far. */
 function listen(port: number, ...lines: readonly string[]): { readonly text: () => string; close(): void } {

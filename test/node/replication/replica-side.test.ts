@@ -5,10 +5,10 @@ import { createServer, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
-import { Subscriber } from '../../helpers/subscriber.ts';
+import { Subscriber } from '../../helpers/clients/subscriber.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {

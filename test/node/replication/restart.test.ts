@@ -7,10 +7,10 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
-import { needs } from '../../helpers/engines.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/standalone.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {

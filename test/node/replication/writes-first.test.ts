@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'trib-writes-'));
 afterEach(() => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { RawConnection, type RawReply } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { RawConnection, type RawReply } from '../../helpers/clients/raw-connection.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const THRESHOLD_MS = 50;
 const textOf = (reply: RawReply): string => (reply instanceof Error ? reply.message : String(reply));

@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { request } from '../../../src/protocol/resp/encode.ts';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 /** Runs each script without keys. */
 const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 const SEED = 20260;
 const evals = (...scripts: string[]): Command[] => scripts.map((script) => ['EVAL', script, 0]);

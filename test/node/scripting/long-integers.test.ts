@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { formatInteger, parseUnsigned } from '../../../src/node/scripting/lua/long-integers.ts';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 describe('64-bit integers in scripts', () => {
   it.each([

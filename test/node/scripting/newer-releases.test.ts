@@ -1,8 +1,8 @@
 /** Errors of scripts and libraries, and the time inside scripts, compared with newer servers. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../helpers/compat.ts';
-import { describeOn } from '../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../helpers/compat/compat.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
 
 const calls = [
   "redis.call('nosuch')",

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { needs } from '../../helpers/engines.ts';
-import { until } from '../../helpers/servers.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
 import {
   contentsOf,
   type Standalone,
   type StandaloneEngine,
   startStandalone,
-} from '../../helpers/standalone.ts';
+} from '../../helpers/servers/standalone.ts';
 
 const script = `
   redis.call('set', KEYS[1], ARGV[1])

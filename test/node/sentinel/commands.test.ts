@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { commandDocs, commandInfos } from '../../helpers/command-replies.ts';
-import { type Command, RawReplies } from '../../helpers/compat.ts';
-import { needs } from '../../helpers/engines.ts';
-import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
-import { until } from '../../helpers/servers.ts';
+import { commandDocs, commandInfos } from '../../helpers/compat/command-replies.ts';
+import { type Command, RawReplies } from '../../helpers/compat/compat.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { startSentinel, type TestSentinel } from '../../helpers/servers/sentinels.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 /** Nothing listens there: the state of the master does not change during the tests. */
 const master = 'sentinel monitor mymaster 127.0.0.1 1 2';

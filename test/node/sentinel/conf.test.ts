@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
-import { needs } from '../../helpers/engines.ts';
-import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { startSentinel, type TestSentinel } from '../../helpers/servers/sentinels.ts';
 
 const id = (digit: number): string => String(digit).repeat(40);
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { startSentinel, type TestSentinel } from '../../helpers/servers/sentinels.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 describe('a Sentinel with host names', () => {
   let servers: Standalone[] = [];

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { needs, type TestEngine } from '../../helpers/engines.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { type SentinelGroup, startGroup } from '../../helpers/sentinels.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { type SentinelGroup, startGroup } from '../../helpers/servers/sentinels.ts';
 
 const kinds: readonly TestEngine[] = ['redis-server', 'valkey-9', 'bundled'];
 

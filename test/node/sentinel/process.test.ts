@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 describe('the process of a Sentinel', () => {
   let dir: string;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../src/core/virtual-clock.ts';
 import { ScriptQueue } from '../../../src/node/sentinel/scripts.ts';
-import { until } from '../../helpers/servers.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'trib-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

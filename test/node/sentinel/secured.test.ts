@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { Authority } from '../../helpers/certificates.ts';
-import type { TestEngine } from '../../helpers/engines.ts';
-import { needs } from '../../helpers/engines.ts';
-import { startSentinel, type TestSentinel } from '../../helpers/sentinels.ts';
-import { until } from '../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { Authority } from '../../helpers/servers/certificates.ts';
+import type { TestEngine } from '../../helpers/servers/engines.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { startSentinel, type TestSentinel } from '../../helpers/servers/sentinels.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const user = ['sentinel', 'on', '>secret', 'allchannels', '+@all'];
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { humanBytes } from '../../../src/node/server/info/format.ts';
-import { usePair } from '../../helpers/compat.ts';
-import { describeOn } from '../../helpers/engines.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { usePair } from '../../helpers/compat/compat.ts';
+import { describeOn } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 /** Field names by section. */
 function fieldsOf(info: string): Map<string, string[]> {

@@ -7,9 +7,9 @@ import {
   payloadOf,
   type RawObject,
 } from '../../../src/protocol/rdb/raw-object.ts';
-import { needs } from '../../helpers/engines.ts';
-import { keysOfRdb } from '../../helpers/rdb-file.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 describe('Values of Redis 8.8', needs('redis-8.6', 'redis-8.8'), () => {
   let server: Standalone;

@@ -11,9 +11,9 @@ import { isSameObject, objectOfPayload, payloadOf } from '../../../src/protocol/
 import { type RdbItem, type RdbKey, RdbScanner } from '../../../src/protocol/rdb/scanner.ts';
 import { skipObject, walkOver } from '../../../src/protocol/rdb/skip.ts';
 import { writeString } from '../../../src/protocol/rdb/strings.ts';
-import { loadAllTypes } from '../../helpers/all-types.ts';
-import { needs } from '../../helpers/engines.ts';
-import { type Standalone, startStandalone } from '../../helpers/standalone.ts';
+import { loadAllTypes } from '../../helpers/data/all-types.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const seed = 20_251_121;
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatDouble, formatScore, parseDouble } from '../../../src/protocol/text/double.ts';
-import { needs } from '../../helpers/engines.ts';
+import { needs } from '../../helpers/servers/engines.ts';
 
 describe('floating-point numbers', () => {
   it.each([

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { versionIn } from '../../../src/execute/migrate/payload-version.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { hasTrait, isTested, rdbVersionOf } from '../../../src/protocol/text/releases.ts';
 import { versionOf } from '../../../src/protocol/text/server-replies.ts';
-import { describeOn, knownServers } from '../../helpers/engines.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { versionIn } from '../../../src/transfer/migrate/payload-version.ts';
+import { describeOn, knownServers } from '../../helpers/servers/engines.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 describeOn(knownServers, (engine) => {
   it('The table of releases agrees with the server', async () => {

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { versionQuestion } from '../../../src/execute/migrate/payload-version.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
-import { describeOn, serversAnd, titleOf } from '../../helpers/engines.ts';
-import { MixedCluster } from '../../helpers/mixed-cluster.ts';
-import { RawConnection } from '../../helpers/raw-connection.ts';
-import { until } from '../../helpers/servers.ts';
-import { startStandalone } from '../../helpers/standalone.ts';
+import { versionQuestion } from '../../../src/transfer/migrate/payload-version.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { describeOn, serversAnd, titleOf } from '../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 const unknownId = '0'.repeat(40);
 
@@ -44,7 +44,9 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
       await replica.text('CLUSTER', 'REPLICATE', await master.id());
       await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the replica');
 
-      expect(replies.isNoMaster(await errorOf(replica, 'CLUSTER', 'SETSLOT', slot, 'STABLE'))).toBe(true);
+      expect(replies.isNotMasterError(await errorOf(replica, 'CLUSTER', 'SETSLOT', slot, 'STABLE'))).toBe(
+        true,
+      );
       expect(replies.isOwnMaster(await errorOf(replica, 'CLUSTER', 'FORGET', await master.id()))).toBe(true);
       expect(replies.isMasterAlready(await errorOf(master, 'CLUSTER', 'FAILOVER'))).toBe(true);
       await until(
@@ -60,13 +62,13 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
     try {
       expect(replies.needsNoPassword(await errorOf(client, 'AUTH', 'password'))).toBe(true);
       expect(replies.isUnknownCommand(await errorOf(client, 'NOSUCHCOMMAND'))).toBe(true);
-      expect(replies.isNoClusterNode(await errorOf(client, 'CLUSTER', 'NODES'))).toBe(true);
+      expect(replies.isClusterDisabledError(await errorOf(client, 'CLUSTER', 'NODES'))).toBe(true);
       expect(replies.hasNoSuchDatabase(await errorOf(client, 'SELECT', 99))).toBe(true);
       expect(replies.hasNoConfigFile(await errorOf(client, 'CONFIG', 'REWRITE'))).toBe(true);
 
       await client.text('SET', 'key', 'value');
       const payload = (await client.call('DUMP', 'key')) as Buffer;
-      expect(replies.isKeyTaken(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
+      expect(replies.isBusyKeyError(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
       const [, , , probe = ''] = versionQuestion(Buffer.from('other'), payload);
       const unreadable = await errorOf(client, 'RESTORE', 'other', 0, probe);
       expect([replies.isUnreadablePayload(unreadable), replies.isUnreadableVersion(unreadable)]).toEqual([

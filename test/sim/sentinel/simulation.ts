@@ -24,7 +24,7 @@ export interface GroupOptions {
   readonly parallelSyncs: number;
 }
 
-export const smallGroup: GroupOptions = {
+const smallGroup: GroupOptions = {
   sentinels: 3,
   masters: 1,
   replicas: 2,

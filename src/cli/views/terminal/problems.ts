@@ -13,10 +13,10 @@ import {
   nodeById,
   type Topology,
 } from '../../../cluster/topology.ts';
-import type { RunningJob } from '../../../execute/jobs/running-jobs.ts';
-import type { MovingSlots } from '../../../execute/moving-slots.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
+import type { MovingSlots } from '../../../runtime/jobs/moving-slots.ts';
+import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
 import type { Session } from '../../session.ts';
 import { adviceOf, rootFindings } from '../advice.ts';
 import { counted, notice, paragraph, shortRanges } from './text.ts';

@@ -1,9 +1,9 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
 
 import { byteCount } from '../../../core/byte-count.ts';
-import type { TribEvent } from '../../../execute/events.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
 import { ProgressText } from '../progress-text.ts';
 import { duration } from './text.ts';
@@ -12,7 +12,7 @@ const barWidth = 20;
 /** Window in which the speed is measured. */
 const windowMs = 10_000;
 /** Minimum window for an estimate of the time left. */
-const leastWindowMs = 1000;
+const minWindowMs = 1000;
 
 type Paced = TribEvent & { type: 'paced' };
 
@@ -119,12 +119,12 @@ export class Progress {
     const [first] = this.#samples;
     if (first === undefined || share >= 1 || this.#pace?.paused === true) return undefined;
     const [elapsedMs, gained] = [atMs - first.atMs, share - first.share];
-    return elapsedMs < leastWindowMs || gained <= 0 ? undefined : (elapsedMs / gained) * (1 - share);
+    return elapsedMs < minWindowMs || gained <= 0 ? undefined : (elapsedMs / gained) * (1 - share);
   }
 }
 
 /** "99999", "123k", "4.5M" */
-export function short(count: number): string {
+function short(count: number): string {
   if (count < 100_000) return String(count);
   if (count < 1_000_000) return `${Math.floor(count / 1000)}k`;
   return `${(Math.floor(count / 100_000) / 10).toFixed(1)}M`;

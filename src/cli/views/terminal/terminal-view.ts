@@ -1,12 +1,12 @@
 /**
- * Shows an operation on a terminal: the plan, one progress line, warnings and the result. For pipes, human-view.ts
+ * Shows an operation on a terminal: the plan, one progress line, warnings and the result. For pipes, pipe-view.ts
  * prints the lines of redis-cli.
  */
 
 import ora, { type Ora } from 'ora';
 import type { Topology } from '../../../cluster/topology.ts';
-import type { Finished, TribEvent } from '../../../execute/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
+import type { Finished, TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
 import type { Output, Settled } from '../output.ts';
 import type { View } from '../view.ts';

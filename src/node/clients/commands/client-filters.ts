@@ -11,7 +11,7 @@ import type { Client } from '../client.ts';
 import { capabilitiesOf, flagsOf } from '../connections/describe.ts';
 import type { Context } from '../node.ts';
 
-export type ClientTest = (client: Client, nowMs: number) => boolean;
+type ClientTest = (client: Client, nowMs: number) => boolean;
 
 export interface ClientFilters {
   readonly tests: readonly ClientTest[];

@@ -35,7 +35,7 @@ const noSuchFamily = new Set([
 ]);
 
 /** "ip:port". IPv6 addresses get brackets; IPv4-mapped ones become IPv4. */
-export function formatAddress(ip: string | undefined, port: number | undefined): string {
+function formatAddress(ip: string | undefined, port: number | undefined): string {
   if (ip === undefined || port === undefined) return '?:0';
   const plain = ip.startsWith('::ffff:') ? ip.slice(7) : ip;
   return plain.includes(':') ? `[${plain}]:${port}` : `${plain}:${port}`;

@@ -49,7 +49,7 @@ export function describeNode(
 }
 
 /** A replica shows its master's epoch. */
-export function epochOf(node: ClusterNode): number {
+function epochOf(node: ClusterNode): number {
   return (node.isReplica ? node.master?.configEpoch : undefined) ?? node.configEpoch;
 }
 

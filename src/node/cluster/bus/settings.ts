@@ -11,7 +11,7 @@ export function listeningBusPort(parts: ClusteredNode): number {
 }
 
 /** The port that other nodes list for this node. */
-export function clientPort({ config, port, tlsPort }: ClusteredNode): number {
+function clientPort({ config, port, tlsPort }: ClusteredNode): number {
   return config.flag('tls-cluster') ? tlsPort : port;
 }
 

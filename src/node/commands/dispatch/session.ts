@@ -18,7 +18,7 @@ export interface QueuedCall extends QueuedCommand {
 }
 
 /** Permissions of a client's user (clients/acl/user.ts). */
-export interface Rights {
+interface Rights {
   /** True if every command, key and channel is allowed. */
   readonly unrestricted: boolean;
   /** True if a selector allows the command and read access to all keys. */

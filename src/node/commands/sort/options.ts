@@ -5,7 +5,7 @@ import { NOT_AN_INTEGER, SYNTAX_ERROR } from '../table/errors.ts';
 import type { KeyReference } from '../table/row.ts';
 
 /** Reason to deny BY and GET patterns. They read keys that were not checked beforehand. */
-export type PatternsDenied =
+type PatternsDenied =
   | 'in Cluster mode'
   | 'in Cluster mode when keys formed by the pattern may be in different slots'
   | 'due to insufficient ACL permissions';

@@ -8,7 +8,7 @@ import type { Context } from '../dispatch/context.ts';
  * Before Redis 7.2, scores have 17 digits. Without `compatibility` they keep them: programs compare the texts of a node
  * with what they saved earlier.
  */
-export function scoreFormat({ node: { commands } }: Pick<Context, 'node'>): (score: number) => string {
+function scoreFormat({ node: { commands } }: Pick<Context, 'node'>): (score: number) => string {
   return commands.release !== undefined && commands.has('7.2.0') ? formatShortest : formatDouble;
 }
 

@@ -7,7 +7,7 @@ import { splitArgs } from '../../../protocol/resp/split-args.ts';
 import { quote } from '../../config/value.ts';
 
 /** 'b' base: a snapshot. 'i' increment: later writes. 'h' history: obsolete. */
-export type AofFileType = 'b' | 'i' | 'h';
+type AofFileType = 'b' | 'i' | 'h';
 
 export interface AofFile {
   /** Latin1, without folder. */

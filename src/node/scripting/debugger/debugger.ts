@@ -16,7 +16,7 @@ import type { DebuggedSource } from './source.ts';
 import { valueText } from './value-text.ts';
 
 /** The connection to the debugging client. */
-export interface DebuggerClient {
+interface DebuggerClient {
   write(text: string): void;
   /** Waits for input (latin1). Returns undefined if the client has disconnected. */
   read(): string | undefined;

@@ -78,7 +78,7 @@ const duplicates = {
 } as const;
 
 /** The error text of an instance that could not be added; undefined if it was added. */
-export function failureText(kind: keyof typeof duplicates, result: object | AddFailure): string | undefined {
+function failureText(kind: keyof typeof duplicates, result: object | AddFailure): string | undefined {
   switch (result) {
     case 'duplicate':
       return duplicates[kind];

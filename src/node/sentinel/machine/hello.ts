@@ -22,7 +22,7 @@ interface Hello {
 }
 
 /** Undefined if the message is malformed. */
-export function parseHello(text: string): Hello | undefined {
+function parseHello(text: string): Hello | undefined {
   const parts = text.split(',');
   if (parts.length !== 8) return undefined;
   const [host = '', port, id = '', currentEpoch, masterName = '', masterHost = '', masterPort, configEpoch] =

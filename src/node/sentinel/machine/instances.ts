@@ -9,7 +9,7 @@ import { Link } from './link.ts';
 export type Role = 'master' | 'slave';
 
 /** In the order of their names in SENTINEL MASTERS, which is also the order in which a failover passes them. */
-export const FAILOVER_STATES = [
+const FAILOVER_STATES = [
   'none',
   'wait_start',
   'select_slave',

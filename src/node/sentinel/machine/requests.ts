@@ -90,7 +90,7 @@ function credentialsFor({ settings, host }: SentinelCore, instance: Instance): s
   return user === '' ? [password] : [user, password];
 }
 
-export function sendPing(core: SentinelCore, instance: Instance): void {
+function sendPing(core: SentinelCore, instance: Instance): void {
   const { link } = instance;
   if (!send(instance, 'ping', ['PING'])) return;
   link.pingSentMs = core.nowMs;

@@ -93,7 +93,7 @@ const options: Readonly<Record<string, Option>> = {
 };
 
 /** Sets down-after-milliseconds for the master, its replicas and the other Sentinels. */
-export function setDownAfter(master: Master, downAfterMs: number): void {
+function setDownAfter(master: Master, downAfterMs: number): void {
   for (const instance of [master, ...master.replicas.values(), ...master.sentinels.values()])
     instance.downAfterMs = downAfterMs;
 }

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk } from '../../../../src/protocol/resp/encode.ts';
-import { until } from '../../../helpers/servers.ts';
-import { TextSocket } from '../../../helpers/text-socket.ts';
+import { TextSocket } from '../../../helpers/clients/text-socket.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const OK = '+OK\r\n';
 const allRights = 'on nopass ~* &* +@all';

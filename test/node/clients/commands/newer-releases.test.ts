@@ -1,8 +1,8 @@
 /** Users, messages and blocked clients, compared with newer servers. */
 import { expect, it } from 'vitest';
-import { itAnswersAlike, RawReplies, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
+import { itAnswersAlike, RawReplies, usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 describeOn(['redis-8', 'valkey-8'], (server) => {
   const pair = usePair({ server });

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { RequestTurns } from '../../../../src/node/clients/connections/request-turns.ts';
-import { RawReplies } from '../../../helpers/compat.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+import { RawReplies } from '../../../helpers/compat/compat.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

@@ -2,10 +2,10 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { Subscriber } from '../../../helpers/subscriber.ts';
+import { Subscriber } from '../../../helpers/clients/subscriber.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** Two masters, one of each engine, and a replica of the other engine for each. */
 const [NODE, REDIS, NODE_REPLICA, REDIS_REPLICA] = [0, 1, 2, 3];

@@ -1,12 +1,12 @@
 /** Compares the messages to subscribers with redis-server's, byte for byte. */
 
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import type { Standalone } from '../../../helpers/standalone.ts';
-import { Subscriber } from '../../../helpers/subscriber.ts';
-import { wordsOf } from '../../../helpers/words.ts';
+import { Subscriber } from '../../../helpers/clients/subscriber.ts';
+import { wordsOf } from '../../../helpers/clients/words.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 const LAST = 'that is all';
 

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
-import { Authority } from '../../../helpers/certificates.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { RawConnection, type RawTls } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
-import { startStandalone } from '../../../helpers/standalone.ts';
+import { RawConnection, type RawTls } from '../../../helpers/clients/raw-connection.ts';
+import { Authority } from '../../../helpers/servers/certificates.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const REFUSED = 'Unable to update TLS configuration. Check server logs.';
 /** The client's certificate and key, if any. */

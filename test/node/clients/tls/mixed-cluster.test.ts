@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { createCluster } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Authority } from '../../../helpers/certificates.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { RawConnection, type RawReply, type RawTls } from '../../../helpers/raw-connection.ts';
-import { redisCli, trib } from '../../../helpers/run.ts';
-import { until } from '../../../helpers/servers.ts';
-import { startTraffic } from '../../../helpers/traffic.ts';
+import { RawConnection, type RawReply, type RawTls } from '../../../helpers/clients/raw-connection.ts';
+import { startTraffic } from '../../../helpers/clients/traffic.ts';
+import { redisCli, trib } from '../../../helpers/programs/run.ts';
+import { Authority } from '../../../helpers/servers/certificates.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** Masters of both engines, then a replica of the other engine for each of the first two. */
 const engines = [

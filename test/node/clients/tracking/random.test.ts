@@ -2,10 +2,10 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/core/random.ts';
-import type { Command } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
-import { Subscriber } from '../../../helpers/subscriber.ts';
+import { Subscriber } from '../../../helpers/clients/subscriber.ts';
+import type { Command } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 6085753);
 const stepCount = Number(process.env['TRIB_STEPS'] ?? 800);

@@ -1,11 +1,11 @@
 /** Compares the invalidations of client-side caching, and their order, with redis-server's. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import type { Standalone } from '../../../helpers/standalone.ts';
-import { Subscriber } from '../../../helpers/subscriber.ts';
-import { wordsOf } from '../../../helpers/words.ts';
+import { Subscriber } from '../../../helpers/clients/subscriber.ts';
+import { wordsOf } from '../../../helpers/clients/words.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 /** Commands of the tracking client or of another client. */
 type Step =

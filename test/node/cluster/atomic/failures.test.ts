@@ -1,8 +1,12 @@
 /** Atomic slot migrations that do not succeed: the source keeps its slots and keys, and the target deletes its copies. */
 import { afterEach, expect, it } from 'vitest';
-import { type ClusterEngine, type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const KEY_COUNT = 2000;
 const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, string.rep('x', 5000)) end";

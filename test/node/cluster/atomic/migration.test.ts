@@ -1,12 +1,12 @@
 /** Atomic slot migration between bundled nodes and Valkey 9, in all directions, while clients write. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { loadAllTypesIntoCluster } from '../../../helpers/all-types.ts';
-import { compareCopies, copiesOn } from '../../../helpers/copies.ts';
-import { describeOn, type TestEngine } from '../../../helpers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
-import { startTraffic } from '../../../helpers/traffic.ts';
+import { startTraffic } from '../../../helpers/clients/traffic.ts';
+import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
+import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const seed = 20_261_220;
 const keyCount = 600;

@@ -4,7 +4,7 @@ import { SlotSender } from '../../../../src/node/cluster/atomic/slot-sender.ts';
 import type { Database } from '../../../../src/node/keyspace/database.ts';
 import { slotOf } from '../../../../src/node/keyspace/slot-of.ts';
 import { SlotSet } from '../../../../src/protocol/slots/slot-set.ts';
-import { testKeyspace } from '../../../helpers/keyspace.ts';
+import { testKeyspace } from '../../../helpers/fakes/keyspace.ts';
 
 const keys = Array.from({ length: 60 }, (_, index) => `{${index % 2}}${index}`);
 const slots = new SlotSet(keys.map(slotOf));

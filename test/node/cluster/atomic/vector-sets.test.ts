@@ -1,9 +1,9 @@
 /** Atomic migration of slots with vector sets. */
 import { afterEach, describe, expect, it } from 'vitest';
-import { describeOn, type TestEngine } from '../../../helpers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {

@@ -1,10 +1,10 @@
 /** A replica that changes its shard has no data for it until it is in sync, and must not become its master. */
 
 import { afterEach, expect, it } from 'vitest';
-import { needs } from '../../../helpers/engines.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const KEY_COUNT = 100;
 /** Makes a full synchronisation of the first shard take 10 s. */

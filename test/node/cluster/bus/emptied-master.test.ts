@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {

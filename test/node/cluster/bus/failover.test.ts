@@ -1,10 +1,14 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { loadAllTypesIntoCluster } from '../../../helpers/all-types.ts';
-import { compareCopies, copiesOn } from '../../../helpers/copies.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type ClusterEngine, type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { startTraffic } from '../../../helpers/traffic.ts';
+import { startTraffic } from '../../../helpers/clients/traffic.ts';
+import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
+import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const NODE_TIMEOUT_MS = 1500;
 const VOTE_PAUSE_MS = 2 * NODE_TIMEOUT_MS + 500;

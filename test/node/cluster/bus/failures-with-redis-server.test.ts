@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { needs } from '../../../helpers/engines.ts';
-import { MixedCluster, slotsText } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {

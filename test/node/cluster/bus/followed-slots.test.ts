@@ -1,9 +1,9 @@
 /** SETSLOT reaches the replicas, so that open slots survive a failover. */
 import { afterEach, expect, it } from 'vitest';
 import { startCluster } from '../../../../src/testing/index.ts';
-import { describeOn, type TestEngine } from '../../../helpers/engines.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {

@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 import { recorded, recordedPackets } from '../../../protocol/bus/recorded.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 7);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { BusMachine } from '../../../../src/node/cluster/bus/machine.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 describe('many nodes in one process', () => {
   it('form a cluster and forward PUBLISH', async () => {

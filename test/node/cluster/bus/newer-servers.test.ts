@@ -1,9 +1,9 @@
 /** Clusters of bundled nodes and a newer server: shards, Pub/Sub, forgotten nodes and failovers in both directions. */
 import { afterEach, expect, it } from 'vitest';
-import { describeOn } from '../../../helpers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { Subscriber } from '../../../helpers/subscriber.ts';
+import { Subscriber } from '../../../helpers/clients/subscriber.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {

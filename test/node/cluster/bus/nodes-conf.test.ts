@@ -24,11 +24,11 @@ import { nodesText } from '../../../../src/node/cluster/bus/describe.ts';
 import { formatNodesConf, parseNodesConf } from '../../../../src/node/cluster/bus/nodes-conf.ts';
 import { startNode } from '../../../../src/node/node.ts';
 import { NodesTextError } from '../../../../src/protocol/text/nodes.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { nodeReady, runNode } from '../../../helpers/node-process.ts';
-import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40)) as [
   string,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
-import { MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const [SOURCE, TARGET, REPLICA] = [0, 1, 2];
 let cluster: MixedCluster;

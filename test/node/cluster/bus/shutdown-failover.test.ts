@@ -1,9 +1,13 @@
 /** SHUTDOWN FAILOVER: a replica takes over from a master that stops, long before the node timeout. */
 import { afterEach, expect, it } from 'vitest';
-import { describeOn } from '../../../helpers/engines.ts';
-import { type ClusterEngine, type ClusterMember, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { MixedCluster, slotsText } from '../../../helpers/mixed-cluster.ts';
-import { redisCli } from '../../../helpers/run.ts';
-import { until } from '../../../helpers/servers.ts';
+import { redisCli } from '../../../helpers/programs/run.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 let cluster: MixedCluster | undefined;
 const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {

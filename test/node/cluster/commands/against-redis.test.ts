@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { RawReplies } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { type ClusterEngine, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawReplies } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { type ClusterEngine, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** Two nodes of the same engine. Replaces ids and ports in replies, so that two pairs can be compared. */
 class Pair {

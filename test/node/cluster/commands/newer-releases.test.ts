@@ -1,9 +1,9 @@
 /** Commands and replies of the cluster in Redis 8 and Valkey 9, compared with one node of each. */
 import { beforeAll, describe } from 'vitest';
-import { itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import { slotTags } from '../../../helpers/slot-tags.ts';
+import { itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const directives = ['--cluster-enabled', 'yes', '--cluster-node-timeout', '1000'];
 const first = slotTags()[0] ?? '';

@@ -1,9 +1,9 @@
 /** The load counters of CLUSTER SLOT-STATS, compared with those of Valkey. */
 import { describe, expect, it } from 'vitest';
-import { usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { RawConnection, type RawReply } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
+import { usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const directives = ['--cluster-enabled', 'yes', '--cluster-slot-stats-enabled', 'yes'];
 

@@ -1,9 +1,9 @@
 /** MIGRATE of hashes whose fields expire: Redis 8 and Valkey 9 each accept only their own format. */
 import { afterEach, expect, it } from 'vitest';
-import { describeOn, type TestEngine } from '../../../helpers/engines.ts';
-import { hashesWithTimes, LATER, run } from '../../../helpers/expiring-hashes.ts';
-import { readData } from '../../../helpers/readable-data.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+import { hashesWithTimes, LATER, run } from '../../../helpers/data/expiring-hashes.ts';
+import { readData } from '../../../helpers/data/readable-data.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 let running: Standalone[] = [];
 afterEach(async () => {

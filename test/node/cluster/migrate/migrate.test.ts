@@ -3,16 +3,16 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
-import { needs } from '../../../helpers/engines.ts';
-import { RawConnection, type RawReply } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 import {
   contentsOf,
   differences,
   type Standalone,
   type StandaloneEngine,
   startStandalone,
-} from '../../../helpers/standalone.ts';
+} from '../../../helpers/servers/standalone.ts';
 
 const closers: (() => unknown)[] = [];
 afterEach(async () => {

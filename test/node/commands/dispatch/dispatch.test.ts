@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk, request } from '../../../../src/protocol/resp/encode.ts';
-import { until } from '../../../helpers/servers.ts';
-import { TextSocket } from '../../../helpers/text-socket.ts';
+import { TextSocket } from '../../../helpers/clients/text-socket.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 const OK = '+OK\r\n';
 const QUEUED = '+QUEUED\r\n';

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
-import { RawReplies } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type ClusterEngine, MixedCluster } from '../../../helpers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawReplies } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { type ClusterEngine, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** A cluster of two nodes, of which the first has all slots. Records the replies of clients that it blocks. */
 class Scene {

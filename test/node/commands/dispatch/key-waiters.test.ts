@@ -1,11 +1,11 @@
 /** Compares clients blocked on keys with redis-server: their replies, and the writes that a replica receives. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Command, RawReplies } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
-import { WriteStream } from '../../../helpers/write-stream.ts';
+import { type Command, RawReplies } from '../../../helpers/compat/compat.ts';
+import { WriteStream } from '../../../helpers/fakes/write-stream.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 /** A server with named clients. Records their replies. */
 class Scene {

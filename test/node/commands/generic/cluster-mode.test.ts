@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
-import { type Pair, startPair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
+import { type Pair, startPair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** The elements of a reply that is an array, or a nested one. */
 const words = (reply: string | undefined): string[] =>

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const LFU = 'CONFIG SET maxmemory-policy allkeys-lfu';
 const NO_LFU = 'CONFIG SET maxmemory-policy noeviction';

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ByteWriter } from '../../../../src/core/bytes.ts';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
-import { type Command, type Pair, startPair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, type Pair, startPair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 import { dumps } from '../../../protocol/rdb/recorded.ts';
 
 const payloadOf = (name: string): string =>
@@ -191,7 +191,7 @@ describe('DUMP, RESTORE and replication commands', needs('redis-server'), () => 
 
 describe('RESTORE of an unsupported type', () => {
   it('is rejected and keeps the existing key', async () => {
-    const { startStandalone } = await import('../../../helpers/standalone.ts');
+    const { startStandalone } = await import('../../../helpers/servers/standalone.ts');
     const server = await startStandalone('bundled');
     try {
       await server.client.text('SET', 'a', 'old');

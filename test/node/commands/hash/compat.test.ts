@@ -1,8 +1,8 @@
 /** Compares the hash commands byte by byte with redis-server. */
 
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const LONG = 'x'.repeat(65);
 const MAX = '9223372036854775807';

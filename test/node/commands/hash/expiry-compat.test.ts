@@ -1,8 +1,8 @@
 /** Compares the commands for hash fields with a time to live byte by byte with Redis 8 and Valkey 9. */
 import { expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import type { Standalone } from '../../../helpers/standalone.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import type { Standalone } from '../../../helpers/servers/standalone.ts';
 
 /** In 2100. */
 const SECONDS = 4102444800;

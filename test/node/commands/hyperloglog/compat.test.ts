@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, type Pair, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, type Pair, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const header = (encoding: number, rest: string): string =>
   `HYLL${String.fromCharCode(encoding)}\0\0\0${'\0'.repeat(7)}\x80${rest}`;

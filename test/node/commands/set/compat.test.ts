@@ -4,8 +4,8 @@
  */
 
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const MAX = '9223372036854775807';
 const MIN = '-9223372036854775808';

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const MAX = '18446744073709551615';
 const five: readonly Command[] = [1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 n ${n}`);

@@ -1,8 +1,8 @@
 /** Compares consumer groups with redis-server. Ignores times and idle times. */
 
 import { describe, expect, it } from 'vitest';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const five: readonly Command[] = [1, 2, 3, 4, 5].map((n) => `XADD s ${n}-0 n ${n}`);
 const group: readonly Command[] = [...five, 'XGROUP CREATE s g 0'];

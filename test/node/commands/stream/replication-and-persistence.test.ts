@@ -8,10 +8,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/core/random.ts';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../../helpers/standalone.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import {
+  type Standalone,
+  type StandaloneEngine,
+  startStandalone,
+} from '../../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
 const KEYS = ['s', 't'];

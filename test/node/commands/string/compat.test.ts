@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { beforeEach, describe, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'SET and GET': [

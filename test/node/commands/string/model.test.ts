@@ -5,7 +5,7 @@ import type { Context } from '../../../../src/node/commands/dispatch/context.ts'
 import { stringRows } from '../../../../src/node/commands/string/index.ts';
 import type { CommandRow } from '../../../../src/node/commands/table/row.ts';
 import { bulk, integer } from '../../../../src/protocol/resp/encode.ts';
-import { testKeyspace } from '../../../helpers/keyspace.ts';
+import { testKeyspace } from '../../../helpers/fakes/keyspace.ts';
 
 const rows = new Map([...stringRows, ...bitmapRows].map((row) => [row.name, row]));
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { allRows } from '../../../../src/node/command-list.ts';
-import { commandInfos } from '../../../helpers/command-replies.ts';
-import { itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { commandInfos } from '../../../helpers/compat/command-replies.ts';
+import { itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 describe('COMMAND compared with redis-server', needs('redis-server'), () => {
   const pair = usePair();

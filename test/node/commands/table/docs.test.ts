@@ -5,9 +5,9 @@ import { deprecations, systemCommands } from '../../../../src/node/commands/tabl
 import { parseSyntax, usageOf } from '../../../../src/node/commands/table/syntax.ts';
 import { syntaxLines } from '../../../../src/node/commands/table/syntax-lines.ts';
 import { createCommandTable } from '../../../../src/node/commands/table/table.ts';
-import { commandDocs } from '../../../helpers/command-replies.ts';
-import { usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { commandDocs } from '../../../helpers/compat/command-replies.ts';
+import { usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 describe('argument syntax', () => {
   it('only exists for known commands', () => {

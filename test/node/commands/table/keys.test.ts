@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { allRows } from '../../../../src/node/command-list.ts';
 import { keyReferences, keysOf } from '../../../../src/node/commands/table/keys.ts';
-import { wordsOf } from '../../../helpers/words.ts';
+import { wordsOf } from '../../../helpers/clients/words.ts';
 
 function rowOf(name: string) {
   const row = allRows.find((each) => each.name === name);

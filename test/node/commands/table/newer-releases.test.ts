@@ -1,8 +1,8 @@
 /** COMMAND and COMMAND DOCS compared with Redis 8 and Valkey 9. */
 import { expect, it } from 'vitest';
-import { argumentShapes, commandDocs, commandInfos } from '../../../helpers/command-replies.ts';
-import { usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
+import { argumentShapes, commandDocs, commandInfos } from '../../../helpers/compat/command-replies.ts';
+import { usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
 
 /** Commands that the node leaves out, or whose flags differ, with the reason. */
 const leftOut: readonly (readonly [reason: string, names: RegExp])[] = [

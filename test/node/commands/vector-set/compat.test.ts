@@ -1,6 +1,6 @@
 /** Vector sets compared with Redis 8, which has them since 8.0. */
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
 
 const attribute = JSON.stringify({
   ...{ n: 5, neg: -5.5, num: '12', hex: '0x10', sp: ' 7', t: true, f: false, z: null, s: 'abc', e: '' },

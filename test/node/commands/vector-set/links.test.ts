@@ -1,10 +1,10 @@
 /** The graph has the same links as in Redis 8: layer 0, because the number of further layers is random. */
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { parseReply } from '../../../helpers/parse-reply.ts';
-import { randomVector } from '../../../helpers/vector-sets.ts';
+import { parseReply } from '../../../helpers/clients/parse-reply.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { randomVector } from '../../../helpers/data/vector-sets.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
 
 describeOn(['redis-8'], (server) => {
   const pair = usePair({ server });

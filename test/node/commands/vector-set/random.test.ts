@@ -1,9 +1,9 @@
 /** Random commands for vector sets, valid and invalid, have the same replies as in Redis 8. */
 import { expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../src/core/random.ts';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { describeOn } from '../../../helpers/engines.ts';
-import { type Parsed, parseReply } from '../../../helpers/parse-reply.ts';
+import { type Parsed, parseReply } from '../../../helpers/clients/parse-reply.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
 
 const ROUNDS = 30;
 const COMMANDS_EACH = 150;

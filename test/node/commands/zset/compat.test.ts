@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 const five = 'ZADD z 1 a 2 b 3 c 4 d 5 e';
 const same = 'ZADD z 0 a 0 b 0 c 0 d 0 e';

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { typeRows } from '../../../../src/node/keyspace/types/types.ts';
 import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
-import { type Command, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type Command, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 import { payloads } from '../../../protocol/rdb/payloads.ts';
 
 const kept = new Set<string>(typeRows.map(({ name }) => name));

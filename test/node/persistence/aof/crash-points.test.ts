@@ -7,8 +7,8 @@ import { AofFolder } from '../../../../src/node/persistence/aof/folder.ts';
 import { liveFiles, withNewBase } from '../../../../src/node/persistence/aof/manifest.ts';
 import { AofWriter } from '../../../../src/node/persistence/aof/writer.ts';
 import { RequestParser } from '../../../../src/protocol/resp/request-parser.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { ModelDisk, type ModelDiskOptions } from '../../../helpers/model-disk.ts';
+import { ModelDisk, type ModelDiskOptions } from '../../../helpers/fakes/model-disk.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 /**
  * A node reduced to its append only file. Its writes are the numbers 1, 2, 3 ...; a base contains their count. Lost

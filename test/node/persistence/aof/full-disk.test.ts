@@ -2,15 +2,15 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../../src/node/node.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
 import {
   type SmallDisk,
   skipWithoutSmallDisk,
   smallDisk,
   smallDiskNote,
-} from '../../../helpers/small-disk.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+} from '../../../helpers/faults/small-disk.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const MISCONF = /^MISCONF Errors writing to the AOF file: No space left on device/;
 

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { type Random, seededRandom, systemRandom } from '../../../../src/core/random.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { type NodeProcess, nodeReady, runNode } from '../../../helpers/node-process.ts';
-import { RawConnection, type RawReply } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
+import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { type NodeProcess, nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** `npm run test:kills` runs all kills; otherwise only a few. */
 const all = process.env['TRIB_KILLS'] === 'all';

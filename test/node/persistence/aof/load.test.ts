@@ -12,9 +12,9 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../../src/node/node.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
-import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const INCR = 'appendonly.aof.1.incr.aof';
 

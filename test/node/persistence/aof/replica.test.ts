@@ -2,9 +2,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { needs } from '../../../helpers/engines.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../../helpers/standalone.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import {
+  type Standalone,
+  type StandaloneEngine,
+  startStandalone,
+} from '../../../helpers/servers/standalone.ts';
 
 describe('the append only file of a replica', () => {
   const running: Standalone[] = [];

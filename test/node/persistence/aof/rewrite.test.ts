@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 /** Key delay that keeps a rewrite running until the test ends it. */
 const SLOW = '10000000';

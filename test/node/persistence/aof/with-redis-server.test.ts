@@ -3,11 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { allTypeCommands } from '../../../helpers/all-types.ts';
-import { needs } from '../../../helpers/engines.ts';
-import type { RawConnection } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../../helpers/standalone.ts';
+import type { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { allTypeCommands } from '../../../helpers/data/all-types.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import {
+  type Standalone,
+  type StandaloneEngine,
+  startStandalone,
+} from '../../../helpers/servers/standalone.ts';
 
 const LATER_MS = Date.now() + 3_600_000;
 

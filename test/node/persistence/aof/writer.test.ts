@@ -3,7 +3,7 @@ import { VirtualClock } from '../../../../src/core/virtual-clock.ts';
 import { ConfigStore } from '../../../../src/node/config/store.ts';
 import { AofWriter } from '../../../../src/node/persistence/aof/writer.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
-import { ModelDisk } from '../../../helpers/model-disk.ts';
+import { ModelDisk } from '../../../helpers/fakes/model-disk.ts';
 
 const SELECT_0 = request(['SELECT', '0']);
 

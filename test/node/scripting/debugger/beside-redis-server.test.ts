@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Pair, usePair } from '../../../helpers/compat.ts';
-import { type DebuggedScript, DebuggingClient, type DebugWord } from '../../../helpers/debugging.ts';
-import { needs } from '../../../helpers/engines.ts';
+import { type DebuggedScript, DebuggingClient, type DebugWord } from '../../../helpers/clients/debugging.ts';
+import { type Pair, usePair } from '../../../helpers/compat/compat.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
 
 interface Conversation extends DebuggedScript {
   /** Debugger commands, split at spaces. */

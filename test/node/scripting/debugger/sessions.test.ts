@@ -1,9 +1,9 @@
 /** Tests how debugging sessions affect the node and other clients. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { DebuggingClient } from '../../../helpers/debugging.ts';
-import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
+import { DebuggingClient } from '../../../helpers/clients/debugging.ts';
+import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const WRITES = `redis.call('set', KEYS[1], 'new')
 redis.call('rpush', 'list', 'c')

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { TestEngine } from '../../../helpers/engines.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { startGroup } from '../../../helpers/sentinels.ts';
-import { until } from '../../../helpers/servers.ts';
+import type { TestEngine } from '../../../helpers/servers/engines.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { startGroup } from '../../../helpers/servers/sentinels.ts';
+import { until } from '../../../helpers/servers/servers.ts';
 
 /** The events of one failover by a single Sentinel, with names instead of ports and ids. */
 async function eventsOf(engine: TestEngine): Promise<string[]> {

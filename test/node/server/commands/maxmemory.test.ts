@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { needs } from '../../../helpers/engines.ts';
-import { RawConnection } from '../../../helpers/raw-connection.ts';
-import { until } from '../../../helpers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/standalone.ts';
-import { WriteStream } from '../../../helpers/write-stream.ts';
+import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { WriteStream } from '../../../helpers/fakes/write-stream.ts';
+import { needs } from '../../../helpers/servers/engines.ts';
+import { until } from '../../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const withoutMemory: readonly Command[] = ['CONFIG SET maxmemory 1'];
 /** Runs the script out of memory, then resets maxmemory. */

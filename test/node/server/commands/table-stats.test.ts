@@ -1,5 +1,5 @@
-import { itAnswersAlike, usePair } from '../../../helpers/compat.ts';
-import { allowDebug, describeOn } from '../../../helpers/engines.ts';
+import { itAnswersAlike, usePair } from '../../../helpers/compat/compat.ts';
+import { allowDebug, describeOn } from '../../../helpers/servers/engines.ts';
 
 const long = 'x'.repeat(100);
 

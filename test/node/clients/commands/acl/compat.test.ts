@@ -1,7 +1,7 @@
 import { describe, it } from 'vitest';
 import { type Random, seededRandom } from '../../../../../src/core/random.ts';
-import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { needs } from '../../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat/compat.ts';
+import { needs } from '../../../../helpers/servers/engines.ts';
 
 const hash = 'a'.repeat(64);
 

@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
-import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { needs } from '../../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat/compat.ts';
+import { needs } from '../../../../helpers/servers/engines.ts';
 
 /** Scripts without out-of-band messages: each command has exactly one reply. */
 const scripts: Record<string, readonly Command[]> = {

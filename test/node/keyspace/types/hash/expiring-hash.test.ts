@@ -5,7 +5,7 @@ import { ExpiringHash, type FieldClock } from '../../../../../src/node/keyspace/
 import { Hash } from '../../../../../src/node/keyspace/types/hash/hash.ts';
 import { hashType } from '../../../../../src/node/keyspace/types/hash/row.ts';
 import type { ExpiringHashFormat } from '../../../../../src/protocol/rdb/version.ts';
-import { throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'hash-max-listpack-entries': 8, 'hash-max-listpack-value': 6 });
 

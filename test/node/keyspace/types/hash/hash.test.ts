@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { Hash } from '../../../../../src/node/keyspace/types/hash/hash.ts';
 import { hashType } from '../../../../../src/node/keyspace/types/hash/row.ts';
-import { digestOf, throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'hash-max-listpack-entries': 8, 'hash-max-listpack-value': 6 });
 

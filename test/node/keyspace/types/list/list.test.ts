@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { CHUNK_SIZE } from '../../../../../src/node/keyspace/types/list/chunk.ts';
 import { List } from '../../../../../src/node/keyspace/types/list/list.ts';
 import { listType } from '../../../../../src/node/keyspace/types/list/row.ts';
-import { digestOf, throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({});
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../../src/core/random.ts';
 import { setType } from '../../../../../src/node/keyspace/types/set/row.ts';
 import { MemberSet } from '../../../../../src/node/keyspace/types/set/set.ts';
-import { digestOf, throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'set-max-intset-entries': 10 });
 

@@ -12,7 +12,7 @@ import {
   type StreamId,
   toUint64,
 } from '../../../../../src/protocol/text/stream-id.ts';
-import { digestOf, throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const host = valueHost({ 'stream-node-max-bytes': 150, 'stream-node-max-entries': 5 });
 

@@ -4,7 +4,7 @@ import { seededRandom } from '../../../../../src/core/random.ts';
 import { sortedSetType } from '../../../../../src/node/keyspace/types/zset/row.ts';
 import { ScoreTree } from '../../../../../src/node/keyspace/types/zset/score-tree.ts';
 import { SortedSet } from '../../../../../src/node/keyspace/types/zset/sorted-set.ts';
-import { digestOf, throughRdb, valueHost } from '../../../../helpers/values.ts';
+import { digestOf, throughRdb, valueHost } from '../../../../helpers/data/values.ts';
 
 const MAX_ENTRIES = 8;
 const MAX_LENGTH = 6;

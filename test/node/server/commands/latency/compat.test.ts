@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { drawGraph } from '../../../../../src/node/server/commands/latency/graph.ts';
-import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat.ts';
-import { needs } from '../../../../helpers/engines.ts';
+import { type Command, itAnswersAlike, usePair } from '../../../../helpers/compat/compat.ts';
+import { needs } from '../../../../helpers/servers/engines.ts';
 
 const scripts: Record<string, readonly Command[]> = {
   'LATENCY without samples': [

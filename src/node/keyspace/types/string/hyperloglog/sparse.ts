@@ -8,7 +8,7 @@ import type { ByteString } from '../byte-string.ts';
 import { REGISTERS } from './hash.ts';
 
 /** Highest register value that an opcode can store. */
-export const SPARSE_MAX_COUNT = 32;
+const SPARSE_MAX_COUNT = 32;
 const MAX_ZEROS = 64;
 const MAX_VALUES = 4;
 /** Number of opcodes to check for a merge after a change. */

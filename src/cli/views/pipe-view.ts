@@ -1,0 +1,186 @@
+/** Prints the lines of redis-trib and redis-cli, for pipes and scripts. */
+
+import type { Finding } from '../../cluster/health.ts';
+import { describeImpact } from '../../cluster/impact.ts';
+import type { Plan, Step } from '../../plan/plan.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { Finished, TribEvent } from '../../runtime/events.ts';
+import type { Session } from '../session.ts';
+import { checkLines } from './check-lines.ts';
+import { groupCheckLines } from './group/lines.ts';
+import { clusterInfoLines } from './node-lines.ts';
+import type { Output, PipeOutput } from './output.ts';
+import { startLines, stepLines } from './plan-lines.ts';
+import type { View } from './view.ts';
+
+/** redis-cli prints a dot for each key; limit them. */
+const maxDots = 100;
+
+const defaults: Required<Omit<PipeOutput, 'progress' | 'checksQuietly'>> = {
+  planned: stepLines,
+  stepStarted: (step, _, session) => startLines(step, session),
+  finished: () => [],
+  // Like `redis-cli --raw`: one line for each array element.
+  replied: ({ node, reply }) => [`${formatAddress(node)}: ${rawText(reply)}`],
+  event: () => [],
+};
+
+function rawText(reply: unknown): string {
+  return Array.isArray(reply) ? reply.map(rawText).join('\n') : String(reply ?? '');
+}
+
+export class PipeView implements View {
+  readonly #session: Session;
+  /** Kinds of steps that have started before. */
+  readonly #started = new Set<Step['kind']>();
+  readonly #output: Output;
+  readonly #lines: typeof defaults & PipeOutput;
+  readonly #progress: ((event: TribEvent) => string) | undefined;
+  readonly #replies = { ok: 0, failed: 0 };
+  #lineIsOpen = false;
+  #waitsForJoin = false;
+  #findings: readonly Finding[] = [];
+  #lastRetry = '';
+  #plan: Plan | undefined;
+  /** The [OK] of an import or a restore, which is printed only after the keys were verified. */
+  #success: string[] = [];
+
+  constructor(session: Session, output: Output) {
+    this.#session = session;
+    this.#output = output;
+    this.#lines = { ...defaults, ...output.pipe };
+    this.#progress = this.#lines.progress?.();
+  }
+
+  show(event: TribEvent): void {
+    this.#append(this.#progress?.(event) ?? '');
+    switch (event.type) {
+      case 'checked':
+        this.#checked(event);
+        break;
+      case 'group-checked':
+        if (this.#output.findings !== 'hidden')
+          this.#print(...groupCheckLines(event.group, event.findings, this.#session.paint));
+        break;
+      case 'planned':
+        this.#plan = event.plan;
+        this.#print(...this.#lines.planned(event.plan, event.topology, this.#session));
+        break;
+      case 'plan-saved':
+        this.#print(`The plan is saved: ${event.file}`);
+        break;
+      case 'step-started':
+        this.#stepStarted(event.step);
+        break;
+      case 'step-finished':
+        if (joins(event.step)) this.#waitsForJoin = false;
+        if (this.#progress === undefined) this.pause();
+        break;
+      case 'waiting':
+        if (this.#waitsForJoin) this.#append('.');
+        break;
+      case 'slot-moved': {
+        if (this.#progress !== undefined) break;
+        const ends = `from ${formatAddress(event.source)} to ${formatAddress(event.target)}`;
+        const dots =
+          event.keys > maxDots ? `${'.'.repeat(maxDots)} (${event.keys} keys)` : '.'.repeat(event.keys);
+        this.#print(`Moving slot ${event.slot} ${ends}: ${dots}`);
+        break;
+      }
+      case 'retrying':
+        this.#retrying(`*** ${formatAddress(event.node)}: ${event.reason} (trying again)`);
+        break;
+      case 'replied':
+        this.#replies[event.ok ? 'ok' : 'failed']++;
+        this.#print(...this.#lines.replied(event, this.#session));
+        break;
+      case 'note':
+        this.#print(noteLine(event, this.#session));
+        break;
+      case 'keys-settled':
+        this.#success = this.#lines.event(event, this.#session);
+        break;
+      case 'slots-moving':
+        // A move in progress needs no remedy.
+        this.#findings = this.#findings.filter(({ kind }) => kind !== 'open-slots');
+        this.#print(...this.#lines.event(event, this.#session));
+        break;
+      case 'finished':
+        this.#finished(event);
+        break;
+      default:
+        this.#print(...this.#lines.event(event, this.#session));
+    }
+  }
+
+  pause(): void {
+    if (!this.#lineIsOpen) return;
+    this.#session.write('\n');
+    this.#lineIsOpen = false;
+  }
+
+  #print(...lines: readonly string[]): void {
+    if (lines.length === 0) return;
+    this.pause();
+    this.#session.write(`${lines.join('\n')}\n`);
+  }
+
+  #append(text: string): void {
+    if (text === '') return;
+    this.#session.write(text);
+    this.#lineIsOpen = !text.endsWith('\n');
+  }
+
+  #checked({ topology, findings }: TribEvent & { type: 'checked' }): void {
+    const { paint } = this.#session;
+    if (this.#output.findings === 'hidden') return;
+    if (this.#output.findings === 'result') {
+      const impact = describeImpact(topology, findings);
+      this.#print(
+        ...(impact === undefined ? [] : [paint('red', impact)]),
+        ...clusterInfoLines(topology, paint),
+      );
+    }
+    this.#findings = findings;
+    this.#print(...checkLines(topology, findings, paint, !this.#lines.checksQuietly));
+  }
+
+  /** Prints repeated reasons only once. */
+  #retrying(line: string): void {
+    if (line !== this.#lastRetry) this.#print(this.#session.paint('yellow', line));
+    this.#lastRetry = line;
+  }
+
+  #stepStarted(step: Step): void {
+    this.#waitsForJoin = joins(step);
+    const first = !this.#started.has(step.kind);
+    this.#started.add(step.kind);
+    this.#print(...this.#lines.stepStarted(step, first, this.#session));
+  }
+
+  #finished(event: Finished): void {
+    const { outcome } = event;
+    this.pause();
+    if (event.ok) this.#print(...this.#success);
+    this.#print(
+      ...this.#lines.finished(event, this.#session, { replies: this.#replies, findings: this.#findings }),
+    );
+    if (outcome === 'declined') this.#print('Nothing was changed.');
+    if (outcome === 'planned') {
+      if (this.#plan !== undefined && this.#lines.planned !== defaults.planned)
+        this.#print(...stepLines(this.#plan));
+      this.#print('Nothing was changed: this was a dry run.');
+    }
+  }
+}
+
+/** Steps during which redis-cli prints dots. */
+function joins({ kind }: Step): boolean {
+  return kind === 'wait-joined' || kind === 'join';
+}
+
+function noteLine({ severity, message }: TribEvent & { type: 'note' }, { paint }: Session): string {
+  return severity === 'warning'
+    ? paint('yellow', `[WARNING] ${message}`)
+    : paint('cyan', `[NOTE] ${message}`);
+}

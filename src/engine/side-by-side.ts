@@ -1,0 +1,87 @@
+/**
+ * Schedules steps in which one node sends keys to another: each starts as soon as no running step conflicts with it.
+ *
+ * With MIGRATE, a node sends to one target at a time and never sends and receives at once: slots open in both
+ * directions confuse clients, and two servers that MIGRATE to each other block until the timeout of MIGRATE. Atomic
+ * migrations have no such limits, but a server refuses them while it has open slots, and Redis takes part in only
+ * one at a time.
+ */
+
+import type { Engine, Step } from '../plan/plan.ts';
+import type { StepContext, Turn } from '../runtime/context.ts';
+import { KeysDiffer } from '../transfer/keys-differ.ts';
+
+/** Limit of concurrent steps; more streams would only wait for each other. */
+const maxAtOnce = 8;
+
+interface Pair {
+  readonly source: { readonly id: string };
+  readonly target: { readonly id: string };
+}
+
+/**
+ * "exclusive": an atomic migration that needs both nodes for itself. "undecided": the step has yet to query which
+ * migrations its nodes support.
+ */
+type Way = Exclude<Engine, 'auto'> | 'exclusive' | 'undecided';
+
+interface Entry {
+  readonly step: Pair;
+  readonly way: Way;
+}
+
+/**
+ * A promise for each step, with what is left of it. Steps that an interruption kept from starting are returned whole.
+ */
+export function runConcurrently<PairedStep extends Step & Pair>(
+  steps: readonly PairedStep[],
+  run: (step: PairedStep, turn: Turn) => Promise<Step[]>,
+  context: Pick<StepContext, 'signal'>,
+): Promise<Step[]>[] {
+  const running = new Map<PairedStep, Entry>();
+  let waiting: (Entry & { readonly step: PairedStep; readonly begin: () => void })[] = [];
+  let failed = false;
+
+  const beginReady = (): void => {
+    for (const entry of [...waiting]) {
+      const free =
+        running.size < maxAtOnce && ![...running.values()].some((other) => conflictsWith(other, entry));
+      if (!free) continue;
+      waiting = waiting.filter((other) => other !== entry);
+      running.set(entry.step, entry);
+      entry.begin();
+    }
+  };
+  const whenFree = (step: PairedStep, way: Way): Promise<void> =>
+    new Promise((begin) => {
+      const entry = { step, way, begin };
+      // A running step takes precedence over those that wait for its nodes.
+      if (running.delete(step)) waiting.unshift(entry);
+      else waiting.push(entry);
+      beginReady();
+    });
+
+  return steps.map(async (step) => {
+    await whenFree(step, 'undecided');
+    try {
+      if (context.signal?.aborted === true || failed) return [step];
+      return await run(step, { take: (way) => whenFree(step, way) });
+    } catch (error) {
+      // Differing keys do not affect other steps.
+      if (!(error instanceof KeysDiffer)) failed = true;
+      throw error;
+    } finally {
+      running.delete(step);
+      beginReady();
+    }
+  });
+}
+
+function conflictsWith(running: Entry, next: Entry): boolean {
+  const [a, b] = [running.step, next.step];
+  const ways = [running.way, next.way];
+  const shareNode = [a.source.id, a.target.id].some((id) => id === b.source.id || id === b.target.id);
+  if (ways.includes('exclusive')) return shareNode;
+  if (ways.includes('atomic')) return shareNode && ways.includes('migrate');
+  return a.source.id === b.source.id || a.source.id === b.target.id || a.target.id === b.source.id;
+}

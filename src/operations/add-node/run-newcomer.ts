@@ -1,0 +1,22 @@
+/** Surveys a node that is to join a cluster: its data and the nodes that it knows. Changes nothing. */
+import type { ClientPool } from '../../client/pool.ts';
+import { mergeViews } from '../../cluster/merge.ts';
+import type { NodeView } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { librariesOf } from '../../steps/copy-functions.ts';
+import { askNode } from '../../survey/survey.ts';
+import type { Newcomer } from './plan.ts';
+
+/** Throws a TribError if the node does not answer or is not a cluster node. */
+export async function surveyNewcomer(pool: ClientPool, { host, port }: Address): Promise<Newcomer> {
+  return newcomerOf(pool, await askNode(pool, { host, port }));
+}
+
+/** Completes the view of a node that is not in the cluster yet. Throws a TribError. */
+export async function newcomerOf(pool: ClientPool, view: NodeView): Promise<Newcomer> {
+  const node = mergeViews(view.address, [view]).nodes.find(({ id }) => id === view.id);
+  if (node === undefined)
+    throw new TribError('failed', `${formatAddress(view.address)} does not list itself in CLUSTER NODES.`);
+  return { node, libraries: (await librariesOf(pool.at(view.address))).size };
+}

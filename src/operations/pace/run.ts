@@ -1,0 +1,29 @@
+/** Lists the jobs that run on a cluster and changes their pace. */
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import type { PaceChange } from '../../runtime/jobs/messages.ts';
+import { askJobs, type RunningJob } from '../../runtime/jobs/running-jobs.ts';
+import { openPool } from '../../runtime/open-pool.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { survey } from '../../survey/survey.ts';
+
+export interface PaceOptions extends SeededOptions {
+  /** Undefined: only list the jobs. */
+  readonly change?: PaceChange | undefined;
+}
+
+export interface PacedJob extends RunningJob {
+  /** Limitations of the change, a sentence each. */
+  readonly notes: readonly string[];
+}
+
+/** The jobs after the change, oldest first. Throws a TribError if no seed answers. */
+export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
+  const pool = openPool(options);
+  try {
+    const masters = answeringMasters(await survey(pool, seeds)).map(({ address }) => address);
+    const answers = await askJobs(pool, masters, pool.clock, change);
+    return answers.map(({ job, notes }) => ({ ...job, notes }));
+  } finally {
+    pool.close();
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Finds the slots with the highest load. Reading the counters of all slots takes a master about 2 ms, so this happens
+ * every five minutes; in between, only the hottest slots are read.
+ */
+import type { ClientPool } from '../../../client/pool.ts';
+import { type ClusterNode, slotHolders, slotOwners, type Topology } from '../../../cluster/topology.ts';
+import type { Clock } from '../../../core/clock.ts';
+import type { SlotCounters } from '../../../protocol/text/slot-stats.ts';
+import { growth, readCounters } from '../../../survey/slot-load.ts';
+import type { HotSlot } from './sample.ts';
+
+const allEveryMs = 300_000;
+/** The second reading follows sooner, since there is nothing to show before it. */
+const secondAfterMs = 5000;
+const hottestEveryMs = 5000;
+const maxFollowed = 10;
+
+interface Reading {
+  readonly atMs: number;
+  readonly counters: SlotCounters;
+}
+
+export class HotSlotReader {
+  readonly #pool: ClientPool;
+  readonly #clock: Clock;
+  /** The last reading of each slot. */
+  readonly #readings = new Map<number, Reading>();
+  #readingsOfAll = 0;
+  #nextAllMs = 0;
+  #nextMs = 0;
+  #hottest: readonly HotSlot[] | undefined;
+  /** The hottest slots of the last complete reading. */
+  #followed: readonly number[] = [];
+
+  constructor(pool: ClientPool, clock: Clock) {
+    this.#pool = pool;
+    this.#clock = clock;
+  }
+
+  /** Hottest first; undefined before the second reading, and if no master counts the load of its slots. */
+  get hottest(): readonly HotSlot[] | undefined {
+    return this.#hottest;
+  }
+
+  async ask(topology: Topology): Promise<void> {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs >= this.#nextAllMs) {
+      this.#nextAllMs = nowMs + (this.#readingsOfAll === 0 ? secondAfterMs : allEveryMs);
+      this.#nextMs = nowMs + hottestEveryMs;
+      const loads = await Promise.all(slotHolders(topology).map((node) => this.#read(node, node.slots)));
+      const isFirst = this.#readingsOfAll++ === 0;
+      if (this.#readings.size === 0) this.#nextAllMs = nowMs + allEveryMs;
+      else if (!isFirst) {
+        this.#hottest = hottestOf(loads.flat());
+        this.#followed = this.#hottest.map(({ slot }) => slot);
+      }
+      return;
+    }
+    if (this.#hottest === undefined || nowMs < this.#nextMs) return;
+    this.#nextMs = nowMs + hottestEveryMs;
+    const owners = slotOwners(topology);
+    const loads = await Promise.all(
+      this.#followed.map((slot) => {
+        const owner = owners[slot];
+        return owner === undefined ? [] : this.#read(owner, [{ first: slot, last: slot }]);
+      }),
+    );
+    this.#hottest = hottestOf(loads.flat());
+  }
+
+  /** Load since the last reading; empty if the master does not answer or has no counters. */
+  async #read({ address, view }: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
+    if (view === undefined) return [];
+    const counters = await readCounters(this.#pool.at(address), ranges).catch(() => undefined);
+    if (counters === undefined || 'why' in counters) return [];
+    const atMs = this.#clock.monotonicMs();
+    return [...counters].map(([slot, now]) => {
+      const before = this.#readings.get(slot);
+      this.#readings.set(slot, { atMs, counters: now });
+      const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1000;
+      if (before === undefined || seconds <= 0) return { slot, cpu: 0, network: 0 };
+      return {
+        slot,
+        cpu: growth(before.counters.cpuUsec, now.cpuUsec) / seconds,
+        network: growth(before.counters.networkBytes, now.networkBytes) / seconds,
+      };
+    });
+  }
+}
+
+function hottestOf(slots: readonly HotSlot[]): HotSlot[] {
+  return slots
+    .filter(({ cpu }) => cpu > 0)
+    .sort((a, b) => b.cpu - a.cpu || a.slot - b.slot)
+    .slice(0, maxFollowed);
+}

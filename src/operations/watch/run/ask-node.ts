@@ -1,0 +1,76 @@
+/**
+ * Queries one node for values that change every second. Requests only the necessary sections of INFO, which takes a
+ * server about half the time of a full INFO.
+ */
+import { type Command, ReplyError, refusal } from '../../../client/command.ts';
+import type { NodeClient } from '../../../client/node-client.ts';
+import type { Clock } from '../../../core/clock.ts';
+import { messageOf } from '../../../core/errors.ts';
+import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
+import { type ServerVersion, takesInfoSections } from '../../../protocol/text/server-replies.ts';
+import type { DataSize, NoPulse, Pulse } from './sample.ts';
+
+const pulseSections = ['stats', 'replication'];
+const sizeSections = ['keyspace', 'memory'];
+
+export interface NodeAnswer {
+  readonly pulse: Pulse | NoPulse;
+  readonly size: DataSize | undefined;
+}
+
+/** `version`: server version from the last survey. Never throws: a node that does not answer is a valid result. */
+export async function askNode(
+  client: NodeClient,
+  clock: Clock,
+  timeoutMs: number,
+  { version, withSize }: { readonly version: ServerVersion | undefined; readonly withSize: boolean },
+): Promise<NodeAnswer> {
+  const sections = withSize ? [...pulseSections, ...sizeSections] : pulseSections;
+  const questions: readonly Command[] =
+    version !== undefined && takesInfoSections(version)
+      ? [['INFO', ...sections]]
+      : sections.map((section) => ['INFO', section]);
+  try {
+    const replies = await client.pipeline(questions, { timeoutMs });
+    const texts = replies.map((reply, index) => {
+      if (reply instanceof ReplyError) throw refusal(client.address, questions[index] ?? [], reply);
+      return String(reply);
+    });
+    const fields = parseInfo(texts.join('\n'));
+    return { pulse: pulseOf(fields, clock.monotonicMs()), size: withSize ? sizeOf(fields) : undefined };
+  } catch (error) {
+    return { pulse: { atMs: clock.monotonicMs(), reason: messageOf(error) }, size: undefined };
+  }
+}
+
+function pulseOf(info: InfoFields, atMs: number): Pulse {
+  const link = info.get('master_link_status');
+  const host = info.get('master_host');
+  const port = infoNumber(info, 'master_port');
+  const isMaster = info.get('role') === 'master';
+  return {
+    atMs,
+    role: isMaster ? 'master' : 'replica',
+    master: isMaster || host === undefined || port === undefined ? undefined : { host, port },
+    link: isMaster
+      ? undefined
+      : link === 'up'
+        ? 'up'
+        : info.get('master_sync_in_progress') === '1'
+          ? 'syncing'
+          : 'down',
+    offset: infoNumber(info, isMaster ? 'master_repl_offset' : 'slave_repl_offset'),
+    commands: infoNumber(info, 'total_commands_processed'),
+    opsPerSecond: infoNumber(info, 'instantaneous_ops_per_sec'),
+    // A server keeps the connection of a MIGRATE for 10 s.
+    migrates: (infoNumber(info, 'migrate_cached_sockets') ?? 0) > 0,
+  };
+}
+
+function sizeOf(info: InfoFields): DataSize {
+  return {
+    keys: infoKeyCount(info),
+    memoryBytes: infoNumber(info, 'used_memory'),
+    maxMemoryBytes: infoNumber(info, 'maxmemory'),
+  };
+}

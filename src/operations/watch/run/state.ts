@@ -1,0 +1,53 @@
+/** Derives the state that a watch shows from samples: rates, lags, moves, and a log of events. Pure. */
+import type { Topology } from '../../../cluster/topology.ts';
+import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
+import type { Group } from '../../../sentinel/group.ts';
+import { changesBetween, type LoggedEvent } from './changes.ts';
+import { type MoveLog, type MoveState, nextMoves } from './moves.ts';
+import { type NodeState, nodeStates } from './node-states.ts';
+import type { HotSlot, Sample } from './sample.ts';
+
+export interface WatchState {
+  readonly atMs: number;
+  readonly unixMs: number;
+  readonly topology: Topology;
+  /** Present for a group of Sentinels. */
+  readonly group?: Group | undefined;
+  /** Each master before its replicas, in a stable order. */
+  readonly nodes: readonly NodeState[];
+  /** trib processes that change the cluster, oldest first. */
+  readonly jobs: readonly RunningJob[];
+  readonly moves: readonly MoveState[];
+  readonly findings: Sample['findings'];
+  /** Oldest first. */
+  readonly events: readonly LoggedEvent[];
+  readonly hotSlots: readonly HotSlot[] | undefined;
+  /** Facts about moves that the next state needs. */
+  readonly moveLog: MoveLog;
+}
+
+const maxEvents = 200;
+
+/** Open slots are not a problem while they are moving. */
+function isShownAsMove(kind: Sample['findings'][number]['kind'], moves: readonly MoveState[]): boolean {
+  return kind === 'migrating-slots' || (kind === 'open-slots' && !moves.some(({ isStalled }) => isStalled));
+}
+
+export function nextState(before: WatchState | undefined, sample: Sample): WatchState {
+  const nodes = nodeStates(before?.nodes ?? [], sample);
+  const { moves, log, ended } = nextMoves(before?.moveLog, sample);
+  const happened = before === undefined ? [] : changesBetween(before, nodes, moves, ended, sample);
+  return {
+    atMs: sample.atMs,
+    unixMs: sample.unixMs,
+    topology: sample.topology,
+    group: sample.group,
+    nodes,
+    jobs: sample.jobs,
+    moves,
+    findings: sample.findings.filter(({ kind }) => !isShownAsMove(kind, moves)),
+    events: [...(before?.events ?? []), ...happened].slice(-maxEvents),
+    hotSlots: sample.hotSlots,
+    moveLog: log,
+  };
+}

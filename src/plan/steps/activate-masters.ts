@@ -1,0 +1,26 @@
+/**
+ * Plans the step that makes the masters of a new cluster serve at once.
+ *
+ * A master that has just received slots refuses clients for its node timeout, at most 5 s; a promoted replica does
+ * not. So each master starts as a replica of one of its future replicas, which owns the slots, and is then promoted.
+ * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
+ */
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface ActivateMasters {
+  readonly kind: 'activate-masters';
+  readonly masters: readonly Activation[];
+}
+
+export interface Activation {
+  readonly node: NodeRef;
+  /** Owns the slots first, and is a replica of the node afterwards. */
+  readonly through: NodeRef;
+}
+
+export const activateMastersKind: StepKind<ActivateMasters> = {
+  describe: ({ masters }) =>
+    `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
+  needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
+  whyNot: () => [],
+};

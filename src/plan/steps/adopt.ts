@@ -1,0 +1,30 @@
+/** Plans the step that gives slots to the node that has their keys, but is no replica of their master. */
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import { nameOfNode } from '../../cluster/topology.ts';
+import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface Adopt {
+  readonly kind: 'adopt';
+  /** A node that has lost its nodes.conf, or a replica without a master. */
+  readonly node: NodeRef;
+  readonly slots: readonly SlotRange[];
+  /** The other nodes of the cluster. */
+  readonly members: readonly NodeRef[];
+}
+
+export const adoptKind: StepKind<Adopt> = {
+  describe: ({ node, slots }) =>
+    `make ${nameOfRef(node)} the master of slots ${formatRanges(slots, ',')}, with the keys that it has`,
+  // The cluster may not list the node yet.
+  needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
+  whyNot({ node, slots }, topology) {
+    const wanted = SlotSet.fromRanges(slots);
+    return answeringMasters(topology)
+      .filter(
+        (master) =>
+          master.id !== node.id && [...SlotSet.fromRanges(master.slots)].some((slot) => wanted.has(slot)),
+      )
+      .map((master) => `${nameOfNode(master)} serves some of the slots ${formatRanges(slots, ',')} now.`);
+  },
+};

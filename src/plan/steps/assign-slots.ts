@@ -1,0 +1,27 @@
+/** Plans the step that assigns unassigned slots to a node. */
+import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
+import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface AssignSlots {
+  readonly kind: 'assign-slots';
+  readonly node: NodeRef;
+  readonly slots: readonly SlotRange[];
+  /** Owns the slots until the node is promoted (activate-masters). */
+  readonly through?: NodeRef;
+}
+
+export const assignSlotsKind: StepKind<AssignSlots> = {
+  describe: ({ node, slots, through }) =>
+    `assign slots ${formatRanges(slots, ',')} to ${through ? `${nameOfRef(through)}, until ${nameOfRef(node)} takes over` : nameOfRef(node)}`,
+  needs: ({ node, through }) => (through === undefined ? [node] : [node, through]),
+  whyNot({ node, slots, through }, topology) {
+    const owners = slotOwners(topology);
+    const taken = [...SlotSet.fromRanges(slots)].filter(
+      (slot) => ![undefined, node.id, through?.id].includes(owners[slot]?.id),
+    );
+    if (taken.length === 0) return [];
+    const names = new Set(taken.flatMap((slot) => owners[slot] ?? []).map(nameOfNode));
+    return [`Slots ${formatRanges(rangesOf(taken), ',')} belong to ${[...names].join(', ')} now.`];
+  },
+};

@@ -1,0 +1,31 @@
+/** Plans the step that cancels a failed atomic migration of Redis. */
+import { failedMigrationsIn } from '../../cluster/migrations.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type NodeRef, nameOfRef, refTo, type StepKind } from './step-kind.ts';
+
+export interface CancelMigration {
+  readonly kind: 'cancel-migration';
+  readonly id: string;
+  /** The ends that keep it, the target first. */
+  readonly nodes: readonly NodeRef[];
+  readonly slots: readonly SlotRange[];
+}
+
+/** A step for each failed migration, except those of the slots to `leave` alone. */
+export function cancelFailedMigrations(topology: Topology, leave = new SlotSet()): CancelMigration[] {
+  return failedMigrationsIn(topology)
+    .filter(({ slots }) => ![...SlotSet.fromRanges(slots)].some((slot) => leave.has(slot)))
+    .map(({ id, slots, sourceId, targetId }) => {
+      const ends = [targetId, sourceId].flatMap((end) => nodeById(topology, end) ?? []);
+      const keepers = ends.filter(({ view }) => view?.migrations?.some((each) => each.id === id));
+      return { kind: 'cancel-migration', id, nodes: keepers.map(refTo), slots };
+    });
+}
+
+export const cancelMigrationKind: StepKind<CancelMigration> = {
+  describe: ({ nodes, slots }) =>
+    `cancel the failed migration of slots ${formatRanges(slots, ',')} on ${nodes.map(nameOfRef).join(' and ')}`,
+  needs: ({ nodes }) => nodes,
+  whyNot: () => [],
+};

@@ -1,0 +1,34 @@
+/** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface CopyFunctions {
+  readonly kind: 'copy-functions';
+  readonly source: NodeRef;
+  readonly target: NodeRef;
+}
+
+export const copyFunctionsKind: StepKind<CopyFunctions> = {
+  describe: ({ source, target }) =>
+    `copy functions, if any, from ${nameOfRef(source)} to ${nameOfRef(target)}`,
+  needs: ({ source, target }) => [source, target],
+  whyNot: () => [],
+  follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
+};
+
+export interface CopyLibraries {
+  readonly kind: 'copy-libraries';
+  readonly source: Address;
+  /** The source is the server of an import, which has its own credentials. */
+  readonly isExternal: boolean;
+  readonly target: NodeRef;
+  readonly libraries: readonly string[];
+}
+
+export const copyLibrariesKind: StepKind<CopyLibraries> = {
+  describe: ({ source, target, libraries }) =>
+    `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
+  needs: ({ target }) => [target],
+  whyNot: () => [],
+  follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
+};

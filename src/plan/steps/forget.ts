@@ -1,0 +1,28 @@
+/** Plans the step that makes all other nodes forget one. */
+import { nameOfNode, nodeById } from '../../cluster/topology.ts';
+import { isBlank, type NodeRef, type StepKind } from './step-kind.ts';
+
+export interface Forget {
+  readonly kind: 'forget';
+  /** ID of the leaving node, which may have no address. */
+  readonly id: string;
+  /** Its name in messages. */
+  readonly name: string;
+  /** The remaining nodes. */
+  readonly nodes: readonly NodeRef[];
+  /** True if another master serves the slots that some nodes may still list for it. */
+  readonly superseded?: boolean;
+}
+
+export const forgetKind: StepKind<Forget> = {
+  describe: ({ name, nodes }) =>
+    `make the ${nodes.length === 1 ? 'other node' : `${nodes.length} other nodes`} forget ${name}`,
+  // Nodes that are unreachable or have left need not forget it.
+  needs: ({ nodes }, topology) => (isBlank(topology) ? nodes : []),
+  whyNot: ({ id }, topology) => {
+    const node = nodeById(topology, id);
+    if (node === undefined || node.role === 'replica') return [];
+    const keys = node.view?.keyCount ?? 0;
+    return node.slotCount === 0 && keys > 0 ? [`${nameOfNode(node)} contains ${keys} keys now.`] : [];
+  },
+};

@@ -1,0 +1,34 @@
+/** Plans the step that adds a new node to a running cluster. */
+import { isSettled } from '../../cluster/merge.ts';
+import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+/** Connects the node with the members, which already know each other. */
+export interface Join {
+  readonly kind: 'join';
+  readonly node: NodeRef;
+  readonly members: readonly NodeRef[];
+}
+
+export const joinKind: StepKind<Join> = {
+  describe: ({ node, members }) =>
+    `connect ${nameOfRef(node)} to the ${members.length} nodes of the cluster, and wait until all know each other`,
+  // A member that has left need not know the new node.
+  needs: ({ node }) => [node],
+  whyNot({ node, members }, topology) {
+    const found = nodeById(topology, node.id);
+    const view = found?.view;
+    if (found === undefined || view === undefined) return [];
+    const known = idsKnownTo(topology, members);
+    if (known.has(node.id)) return [];
+    const keys = view.keyCount;
+    if (view.lines.some((line) => line.id !== node.id && isSettled(line) && !known.has(line.id)))
+      return [`${nameOfNode(found)} has joined another cluster since.`];
+    return keys > 0 ? [`${nameOfNode(found)} contains ${keys} keys now.`] : [];
+  },
+};
+
+function idsKnownTo(topology: Topology, members: readonly NodeRef[]): Set<string> {
+  const lines = members.flatMap(({ id }) => nodeById(topology, id)?.view?.lines ?? []);
+  return new Set(lines.filter(isSettled).map(({ id }) => id));
+}

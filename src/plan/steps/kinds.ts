@@ -1,0 +1,104 @@
+/** Lists all kinds of steps. */
+
+import { activateMastersKind } from './activate-masters.ts';
+import { adoptKind } from './adopt.ts';
+import { assignSlotsKind } from './assign-slots.ts';
+import { cancelMigrationKind } from './cancel-migration.ts';
+import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims.ts';
+import { copyFunctionsKind, copyLibrariesKind } from './copy-functions.ts';
+import { failoverKind, takeOverKind } from './failover.ts';
+import { forgetKind } from './forget.ts';
+import { gatherKeysKind } from './gather-keys.ts';
+import { importKeysKind } from './import-keys.ts';
+import { joinKind } from './join.ts';
+import { meetKind, waitJoinedKind } from './meet.ts';
+import { moveSlotsKind } from './move-slots.ts';
+import { closeOnReplicaKind, closeSlotsKind, openSlotsKind } from './open-slots.ts';
+import { reconnectKind } from './reconnect.ts';
+import { releaseKind } from './release.ts';
+import { replicaFailoverKind } from './replica-failover.ts';
+import { replicaMigrationKind } from './replica-migration.ts';
+import { replicateKind } from './replicate.ts';
+import { resetKind } from './reset.ts';
+import { loadFunctionsKind, restoreFilesKind } from './restore-files.ts';
+import { rollBackKind } from './roll-back.ts';
+import { setConfigEpochKind } from './set-config-epoch.ts';
+import { setNodeTimeoutKind } from './set-node-timeout.ts';
+import type { NodeRef, StepKind } from './step-kind.ts';
+import { waitReplicaSyncKind } from './wait-replica-sync.ts';
+import { waitAgreementKind, waitServingKind } from './waits.ts';
+
+/** By the `kind` of their steps. */
+const stepKinds = {
+  'assign-slots': assignSlotsKind,
+  'activate-masters': activateMastersKind,
+  'set-config-epoch': setConfigEpochKind,
+  adopt: adoptKind,
+  meet: meetKind,
+  'wait-joined': waitJoinedKind,
+  replicate: replicateKind,
+  'wait-agreement': waitAgreementKind,
+  'wait-serving': waitServingKind,
+  'move-slots': moveSlotsKind,
+  'cancel-migration': cancelMigrationKind,
+  'copy-functions': copyFunctionsKind,
+  'copy-libraries': copyLibrariesKind,
+  failover: failoverKind,
+  'take-over': takeOverKind,
+  forget: forgetKind,
+  join: joinKind,
+  'replica-failover': replicaFailoverKind,
+  'replica-migration': replicaMigrationKind,
+  reconnect: reconnectKind,
+  release: releaseKind,
+  reset: resetKind,
+  'set-node-timeout': setNodeTimeoutKind,
+  'wait-replica-sync': waitReplicaSyncKind,
+  'open-slots': openSlotsKind,
+  'close-slots': closeSlotsKind,
+  'close-on-replica': closeOnReplicaKind,
+  'take-slots': takeSlotsKind,
+  'drop-claim': dropClaimKind,
+  'announce-slots': announceSlotsKind,
+  'gather-keys': gatherKeysKind,
+  'roll-back': rollBackKind,
+  'load-functions': loadFunctionsKind,
+  'restore-files': restoreFilesKind,
+  'import-keys': importKeysKind,
+};
+
+type Kinds = typeof stepKinds;
+
+/** A step of any kind. A kind that is listed under another name is left out, so that its use does not compile. */
+export type Step = {
+  [Kind in keyof Kinds]: Kinds[Kind] extends StepKind<infer S> ? Extract<S, { readonly kind: Kind }> : never;
+}[keyof Kinds];
+
+export type StepOf<Kind extends Step['kind']> = Extract<Step, { readonly kind: Kind }>;
+
+/** The definition of a step's kind. */
+export function kindOf<S extends Step>({ kind }: S): StepKind<S> {
+  // The table pairs each kind with its definition; TypeScript cannot follow that through a union.
+  return stepKinds[kind] as unknown as StepKind<S>;
+}
+
+/** Describes a step to an operator. */
+export function describeStep(step: Step): string {
+  return kindOf(step).describe(step);
+}
+
+/** Updates a step after failovers; undefined if nothing is left to do. */
+export function followStep(step: Step, masterNow: (node: NodeRef) => NodeRef): Step | undefined {
+  const kind = kindOf(step);
+  return kind.follow === undefined ? step : kind.follow(step, masterNow);
+}
+
+/** Nodes that a step names as masters of their shards. */
+export function mastersIn(step: Step): NodeRef[] {
+  const named = new Map<string, NodeRef>();
+  followStep(step, (node) => {
+    named.set(node.id, node);
+    return node;
+  });
+  return [...named.values()];
+}

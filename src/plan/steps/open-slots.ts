@@ -1,0 +1,75 @@
+/** Plans the steps that open slots between two masters, and close slots on one. */
+import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
+import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+/** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
+export interface OpenSlots {
+  readonly kind: 'open-slots';
+  /** Owns the slots. */
+  readonly source: NodeRef;
+  readonly target: NodeRef;
+  readonly slots: readonly SlotRange[];
+}
+
+/** Closes open slots that no move needs, if they are still in the state that the survey found. */
+export interface CloseSlots {
+  readonly kind: 'close-slots';
+  readonly node: NodeRef;
+  readonly state: 'migrating' | 'importing';
+  /** ID of the other master, which may not exist. */
+  readonly otherId: string;
+  readonly slots: readonly SlotRange[];
+}
+
+/** Closes slots that are open on a replica alone: the master closes them on all its replicas. */
+export interface CloseOnReplica {
+  readonly kind: 'close-on-replica';
+  readonly replica: NodeRef;
+  readonly master: NodeRef;
+  readonly slots: readonly SlotRange[];
+}
+
+export const openSlotsKind: StepKind<OpenSlots> = {
+  describe: ({ source, target, slots }) =>
+    `open slots ${formatRanges(slots, ',')}: migrating on ${nameOfRef(source)}, importing on ${nameOfRef(target)}`,
+  needs: ({ source, target }) => [source, target],
+  // A source that has given up its last slot may have become a replica.
+  whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
+};
+
+export const closeSlotsKind: StepKind<CloseSlots> = {
+  describe: ({ node, state, slots }) =>
+    `clear the ${state} state of slots ${formatRanges(slots, ',')} on ${nameOfRef(node)}`,
+  needs: ({ node }) => [node],
+  whyNot: () => [],
+};
+
+export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
+  describe: ({ replica, master, slots }) =>
+    `close slots ${formatRanges(slots, ',')} on replica ${nameOfRef(replica)}, as on its master ${nameOfRef(master)}`,
+  needs: ({ master }) => [master],
+  whyNot: () => [],
+};
+
+/** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */
+export function notMaster(node: ClusterNode | undefined): string[] {
+  return node?.role === 'replica' ? [`${nameOfNode(node)} is no longer a master.`] : [];
+}
+
+/** A reason if another master than the `allowed` ones owns some of the slots. Unassigned slots are fine. */
+export function ownedByOthers(
+  slots: Iterable<number>,
+  allowed: readonly NodeRef[],
+  owners: readonly (ClusterNode | undefined)[],
+): string[] {
+  const ids = new Set(allowed.map(({ id }) => id));
+  const others = new Map<string, ClusterNode>();
+  for (const slot of slots) {
+    const owner = owners[slot];
+    if (owner?.view !== undefined && !ids.has(owner.id)) others.set(owner.id, owner);
+  }
+  if (others.size === 0) return [];
+  const names = namesOf([...others.values()]);
+  return [`Some of its slots belong to ${names} now.`];
+}

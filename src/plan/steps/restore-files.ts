@@ -1,0 +1,91 @@
+/** Plans the steps that restore functions and keys from a backup. */
+import { TribError } from '../../core/errors.ts';
+import type { NodeRef, StepKind } from './step-kind.ts';
+
+/** A verified RDB file. */
+export interface VerifiedFile {
+  /** Absolute path. */
+  readonly file: string;
+  readonly bytes: number;
+  /** Lower-case hex. */
+  readonly sha256: string;
+  /** Time of its last change, Unix ms. If it and the size are unchanged, the file is not verified again. */
+  readonly modifiedMs: number;
+  /** Number of keys to restore. */
+  readonly keys: number;
+}
+
+export interface RestoreFiles {
+  readonly kind: 'restore-files';
+  /** Masters with slots when the plan was made. */
+  readonly masters: readonly NodeRef[];
+  readonly files: readonly VerifiedFile[];
+  /** Restore each key to its original database; otherwise restore only database 0. */
+  readonly allDatabases?: boolean;
+}
+
+/** Loads all functions into every master, since functions belong to no slot. */
+export interface LoadFunctions {
+  readonly kind: 'load-functions';
+  readonly masters: readonly NodeRef[];
+  /** Files with function libraries; `libraries` has their names. */
+  readonly files: readonly VerifiedFile[];
+  readonly libraries: readonly string[];
+}
+
+export const restoreFilesKind: StepKind<RestoreFiles> = {
+  describe: ({ files, masters }) => {
+    const keys = files.reduce((sum, file) => sum + file.keys, 0);
+    return `restore ${keys} keys of ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
+  },
+  needs: ({ masters }) => masters,
+  whyNot: () => [],
+};
+
+export const loadFunctionsKind: StepKind<LoadFunctions> = {
+  describe: ({ libraries, masters }) =>
+    `load the functions of ${libraries.join(', ')} into ${masters.length} masters`,
+  needs: ({ masters }) => masters,
+  whyNot: () => [],
+};
+
+/**
+ * Code of each library, by name. Throws a TribError ("unsafe") if files contain different libraries of the same name.
+ */
+export function librariesIn(
+  files: readonly { readonly file: string; readonly functions: readonly string[] }[],
+): Map<string, string> {
+  const libraries = new Map<string, string>();
+  for (const { file, functions } of files) {
+    for (const code of functions) {
+      const name = nameOfLibrary(code);
+      const other = libraries.get(name);
+      if (other !== undefined && other !== code) {
+        throw new TribError(
+          'unsafe',
+          `The function library ${name} in ${file} differs from that in an earlier file.`,
+          {
+            hint: 'Restore without functions (--no-functions), then load the right ones with FUNCTION LOAD.',
+          },
+        );
+      }
+      libraries.set(name, code);
+    }
+  }
+  return libraries;
+}
+
+/** Reads the name from the first line of the code: "#!lua name=mylib". */
+function nameOfLibrary(code: string): string {
+  return /^#!\S+\s.*?\bname=(\S+)/.exec(code)?.[1] ?? '(without a name)';
+}
+
+/** Contents of a verified file. */
+export interface FoundFile extends VerifiedFile {
+  /** Keys in database 0. */
+  readonly keys: number;
+  /** Code of each function library, latin1. */
+  readonly functions: readonly string[];
+  /** Keys in other databases. */
+  readonly otherKeys: number;
+}

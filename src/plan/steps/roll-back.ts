@@ -1,0 +1,87 @@
+/** Plans the step that undoes half-done moves of slots. */
+
+import { answeringMasters, claimantsBySlot } from '../../cluster/slot-facts.ts';
+import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
+import { takesUnclaimedImports, versionFrom } from '../../protocol/text/server-replies.ts';
+import { notMaster } from './open-slots.ts';
+import { type NodeRef, nameOfRef, refTo, type StepKind } from './step-kind.ts';
+
+export interface RollBack {
+  readonly kind: 'roll-back';
+  /** Imports the slots, and has some of their keys. */
+  readonly source: NodeRef;
+  /** Owns the slots. */
+  readonly target: NodeRef;
+  readonly slots: readonly SlotRange[];
+  /**
+   * A third master, which both name as the one that they import from. Valkey takes a slot that it imports as soon as
+   * the claims of that master change and lack the slot.
+   */
+  readonly bystanderId?: string;
+}
+
+export const rollBackKind: StepKind<RollBack> = {
+  describe: ({ source, target, slots }) =>
+    `return the keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to ${nameOfRef(target)}; these slots are not served meanwhile`,
+  needs: ({ source, target }) => [source, target],
+  whyNot: ({ source, target }, topology) =>
+    [source, target].flatMap(({ id }) => notMaster(nodeById(topology, id))),
+};
+
+/**
+ * Steps for all slots that are open between their owner and one other master, except those to `leave`. Throws a
+ * TribError ("unsafe").
+ */
+export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): RollBack[] {
+  const masters = answeringMasters(topology);
+  const claimants = claimantsBySlot(topology);
+  const holders = new Map<number, ClusterNode | undefined>();
+  for (const node of masters) for (const { slot } of node.importing) holders.set(slot, node);
+  // The master to which the owner redirects clients takes precedence.
+  for (const { slot, nodeId } of masters.flatMap(({ migrating }) => migrating))
+    holders.set(slot, masters.find(({ id }) => id === nodeId) ?? holders.get(slot));
+  const pairs = new Map<string, { source: NodeRef; target: NodeRef; slots: number[] }>();
+  for (const [slot, holder] of [...holders].sort(([a], [b]) => a - b)) {
+    const [owner, rival] = claimants[slot] ?? [];
+    if (
+      holder === undefined ||
+      owner === undefined ||
+      owner === holder ||
+      rival !== undefined ||
+      leave?.has(slot)
+    )
+      continue;
+    const pair = pairs.get(holder.id + owner.id) ?? {
+      source: refTo(holder),
+      target: refTo(owner),
+      slots: [],
+    };
+    pair.slots.push(slot);
+    pairs.set(holder.id + owner.id, pair);
+  }
+  return [...pairs.values()].map((pair) => ({
+    kind: 'roll-back',
+    ...pair,
+    slots: rangesOf(pair.slots),
+    ...bystanderOf(pair, masters),
+  }));
+}
+
+function bystanderOf(
+  { source, target }: Pick<RollBack, 'source' | 'target'>,
+  masters: readonly ClusterNode[],
+): Pick<RollBack, 'bystanderId'> {
+  const ends = masters.filter(({ id }) => id === source.id || id === target.id);
+  if (!ends.some(({ view }) => view !== undefined && takesUnclaimedImports(versionFrom(view)))) return {};
+  const bystander = masters.find((node) => !ends.includes(node));
+  if (bystander !== undefined) return { bystanderId: bystander.id };
+  throw new TribError(
+    'unsafe',
+    'On Valkey, a move can be rolled back only in a cluster with a third master.',
+    {
+      hint: 'Nothing was changed. Finish the move instead: remove what stopped it, then run trib fix without --roll-back.',
+    },
+  );
+}

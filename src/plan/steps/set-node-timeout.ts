@@ -1,0 +1,15 @@
+/** Plans the step that sets the node timeout of one node. */
+import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface SetNodeTimeout {
+  readonly kind: 'set-node-timeout';
+  readonly node: NodeRef;
+  readonly timeoutMs: number;
+}
+
+export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
+  describe: ({ node, timeoutMs }) => `set cluster-node-timeout of ${nameOfRef(node)} to ${timeoutMs}`,
+  // An unreachable node does not prevent the change on the others; it is reported at the end.
+  needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
+  whyNot: () => [],
+};

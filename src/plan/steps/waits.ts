@@ -1,0 +1,30 @@
+/** Plans the steps that wait until the nodes agree and serve clients. */
+import type { NodeRef, StepKind } from './step-kind.ts';
+
+/** Waits until all nodes agree about the owner of every slot. */
+export interface WaitAgreement {
+  readonly kind: 'wait-agreement';
+  readonly nodes: readonly NodeRef[];
+  /** Also wait until all agree about the masters of replicas, which propagates more slowly. */
+  readonly roles: boolean;
+}
+
+/** Waits until every master serves clients and every replica is connected to its master. */
+export interface WaitServing {
+  readonly kind: 'wait-serving';
+  readonly nodes: readonly NodeRef[];
+}
+
+export const waitAgreementKind: StepKind<WaitAgreement> = {
+  describe: ({ nodes, roles }) =>
+    `wait until all ${nodes.length} nodes agree about slots${roles ? ' and replicas' : ''}`,
+  // Nodes that have left need not agree.
+  needs: () => [],
+  whyNot: () => [],
+};
+
+export const waitServingKind: StepKind<WaitServing> = {
+  describe: () => 'wait until every master serves clients and every replica is connected',
+  needs: ({ nodes }) => nodes,
+  whyNot: () => [],
+};

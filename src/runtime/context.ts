@@ -1,0 +1,82 @@
+/** Defines what every step needs during execution, and how steps wait. */
+
+import type { ClientPool } from '../client/pool.ts';
+import { type Clock, delay } from '../core/clock.ts';
+import type { MoveOptions, Step } from '../plan/plan.ts';
+import type { Shard } from '../plan/shards.ts';
+import type { Credentials } from '../protocol/text/addresses.ts';
+import type { TribEvent } from './events.ts';
+import type { Guards } from './guards/guards.ts';
+import type { Pace } from './pace.ts';
+
+export interface StepContext {
+  readonly pool: ClientPool;
+  readonly clock: Clock;
+  readonly emit: (event: TribEvent) => void;
+  /** Aborted when the operator interrupts: finish work in progress, start nothing new. */
+  readonly signal: AbortSignal | undefined;
+  readonly moveOptions: MoveOptions;
+  /** For concurrent steps: the turn to wait for before slots move. */
+  readonly turn?: Turn | undefined;
+  /** Limits the speed of all moves together; may change while they run. */
+  readonly pace?: Pace | undefined;
+  /** These two are missing only if a step runs outside a plan. */
+  readonly guards?: Guards | undefined;
+  readonly failovers?: Failovers | undefined;
+  /** Credentials for the external server from which keys are imported. */
+  readonly sourceCredentials?: Credentials | undefined;
+  /** How long nodes may take to know each other, to agree and to serve clients. */
+  readonly joinTimeoutMs: number;
+}
+
+/** What a step needs in order to continue after a failover. */
+export interface Failovers {
+  /** Calls `onReplaced` when a replica of `shards` has replaced a master of the step. The result stops watching. */
+  watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void;
+  /**
+   * After a failure, waits for an election, and returns the step with the present masters: the same object if they
+   * have not changed, undefined if nothing is left to do. Never throws.
+   */
+  followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined>;
+}
+
+export const defaultJoinTimeoutMs = 60_000;
+
+/** Longest time for which one MIGRATE may block the clients of its source at present. */
+export function allowedPauseMs({ pace, moveOptions }: Pick<StepContext, 'pace' | 'moveOptions'>): number {
+  return pace?.maxPauseMs ?? moveOptions.maxPauseMs;
+}
+
+const firstPauseMs = 10;
+const longestPauseMs = 100;
+
+/** Thrown when the operator interrupts a wait. */
+export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
+}
+
+/**
+ * Repeats `ask` until it returns undefined; any other result is the reason to keep waiting. Throws `giveUp` of the
+ * last reason on timeout, and Interrupted if the operator interrupts.
+ */
+export async function poll<Reason>(
+  context: StepContext,
+  ask: (elapsedMs: number) => Promise<Reason | undefined>,
+  giveUp: (reason: Reason) => Error,
+): Promise<void> {
+  const startMs = context.clock.monotonicMs();
+  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
+    const elapsedMs = context.clock.monotonicMs() - startMs;
+    const reason = await ask(elapsedMs);
+    if (reason === undefined) return;
+    if (context.signal?.aborted === true) throw new Interrupted();
+    if (elapsedMs > context.joinTimeoutMs) throw giveUp(reason);
+    await delay(context.clock, pauseMs);
+  }
+}
+
+/** Held by a running step. */
+export interface Turn {
+  /** Resolves when the step may move slots in this way, after conflicting steps have ended. */
+  take(way: 'migrate' | 'atomic' | 'exclusive'): Promise<void>;
+}

@@ -1,0 +1,85 @@
+/**
+ * Announces a running job to its cluster: subscribes to a Pub/Sub channel on every master and answers questions
+ * there. Runs in the background and never fails. If the user may not access the channel, the job stays unannounced.
+ */
+import type { ClientPool } from '../../client/pool.ts';
+import { Subscription } from '../../client/subscription.ts';
+import type { Clock, Timer } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Answer, encodeAnswer, jobsChannel, parseQuestion, type Question } from './messages.ts';
+
+const timeoutMs = 5000;
+/** Pause before an unreachable node is tried again. */
+const retryMs = 1000;
+/** The same question arrives from every master; remember this many answered ones. */
+const maxRemembered = 100;
+
+export class JobListener {
+  readonly #pool: ClientPool;
+  readonly #clock: Clock;
+  readonly #answer: (question: Question) => Answer;
+  readonly #subscriptions = new Map<string, Subscription>();
+  readonly #timers = new Set<Timer>();
+  readonly #answered = new Set<string>();
+  #closed = false;
+
+  constructor(pool: ClientPool, clock: Clock, answer: (question: Question) => Answer) {
+    this.#pool = pool;
+    this.#clock = clock;
+    this.#answer = answer;
+  }
+
+  /** Resolves after the first attempt on every node. */
+  async listen(nodes: readonly Address[]): Promise<void> {
+    await Promise.all(nodes.map((node) => this.#listenAt(node)));
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const timer of this.#timers) timer.cancel();
+    for (const subscription of this.#subscriptions.values()) subscription.close();
+  }
+
+  async #listenAt(node: Address): Promise<void> {
+    if (this.#closed) return;
+    try {
+      const subscription = await Subscription.open(this.#pool.at(node, 'jobs'), {
+        clock: this.#clock,
+        channel: jobsChannel,
+        timeoutMs,
+        onMessage: (text) => this.#onQuestion(node, text),
+        onLost: () => this.#listenLater(node),
+      });
+      this.#subscriptions.set(formatAddress(node), subscription);
+      if (this.#closed) subscription.close();
+    } catch (error) {
+      // Other errors, such as a missing permission, are permanent.
+      const isTemporary =
+        error instanceof TribError && (error.code === 'connect' || error.code === 'timeout');
+      if (isTemporary) this.#listenLater(node);
+    }
+  }
+
+  #listenLater(node: Address): void {
+    if (this.#closed) return;
+    const timer = this.#clock.after(retryMs, () => {
+      this.#timers.delete(timer);
+      void this.#listenAt(node);
+    });
+    this.#timers.add(timer);
+  }
+
+  #onQuestion(node: Address, text: string): void {
+    const question = parseQuestion(text);
+    if (question === undefined || this.#closed || this.#answered.has(question.answerTo)) return;
+    this.#answered.add(question.answerTo);
+    const [oldest = ''] = this.#answered;
+    if (this.#answered.size > maxRemembered) this.#answered.delete(oldest);
+    const command = ['PUBLISH', question.answerTo, encodeAnswer(this.#answer(question))];
+    this.#pool
+      .at(node)
+      .call(command, { timeoutMs })
+      .catch(() => {});
+  }
+}

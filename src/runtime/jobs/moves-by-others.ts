@@ -1,0 +1,96 @@
+/** Finds slots that another trib, another tool or the servers are moving, so that a repair leaves them alone. */
+import { migrationsIn } from '../../cluster/migrations.ts';
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { answeringMasters, claimantsBySlot, slotsInDoubt } from '../../cluster/slot-facts.ts';
+import { nameOfId, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { JobTools } from './job.ts';
+import { describeJob } from './job-text.ts';
+import { findMovers, type Mover } from './other-tools.ts';
+import { otherSlotJobs } from './refuse-beside-jobs.ts';
+import { hasSilentJob } from './running-jobs.ts';
+
+export interface ExternalMigrations {
+  readonly slots: SlotSet;
+  /** Which process moves the slots that look broken, a sentence each. */
+  readonly reasons: readonly string[];
+}
+
+export const noMoves: ExternalMigrations = { slots: new SlotSet(), reasons: [] };
+
+/**
+ * `look` surveys the cluster. Returns the last survey: a move may have ended during the search, which leaves its
+ * slots in order.
+ */
+export async function findExternalMigrations(
+  tools: JobTools,
+  look: () => Promise<Topology>,
+): Promise<{ readonly topology: Topology; readonly moving: ExternalMigrations }> {
+  const first = await look();
+  const jobs = await otherSlotJobs(tools, first);
+  const ofJobs = jobs.map(({ job, slots }) => ({
+    slots: SlotSet.fromRanges(slots),
+    reason: describeJob(job, tools.clock.nowMs()),
+  }));
+  const known = new SlotSet(ofJobs.flatMap(({ slots }) => [...slots]));
+  const isExplained = [...slotsInDoubt(first)].every((slot) => known.has(slot));
+  const movers = isExplained ? [] : await findMovers(tools, first, known);
+  const masters = answeringMasters(first).map(({ address }) => address);
+  const isSilent = !isExplained && (await hasSilentJob(tools.pool, masters, tools.clock));
+  const topology = isExplained ? first : await look();
+  const groups = [
+    ...ofJobs,
+    ...ofServers(topology),
+    ...movers.map((mover) => ofMover(mover, first, topology)),
+    ...(isSilent ? [ofSilentJob(topology)] : []),
+  ];
+  const doubtful = slotsInDoubt(topology);
+  const moving = new SlotSet();
+  const reasons = groups.flatMap(({ slots, reason }) => {
+    const broken = new SlotSet([...slots].filter((slot) => doubtful.has(slot) && !moving.has(slot)));
+    for (const slot of slots) moving.add(slot);
+    return broken.size === 0
+      ? []
+      : [`Slots ${formatRanges(broken.ranges(), ',')} are being moved: ${reason}`];
+  });
+  return { topology, moving: { slots: moving, reasons } };
+}
+
+interface Group {
+  readonly slots: SlotSet;
+  readonly reason: string;
+}
+
+function ofServers(topology: Topology): Group[] {
+  return (migrationsIn(topology) ?? []).map(({ slots, sourceId, targetId }) => ({
+    slots: SlotSet.fromRanges(slots),
+    reason: `${nameOfId(topology, sourceId)} migrates them to ${nameOfId(topology, targetId)} atomically.`,
+  }));
+}
+
+/** Assumes all open slots, since the job does not report its own. */
+function ofSilentJob(topology: Topology): Group {
+  return {
+    slots: new SlotSet(answeringMasters(topology).flatMap(openSlotsOf)),
+    reason:
+      'a trib process that does not answer may be moving them. It is suspended, or its host is unreachable.',
+  };
+}
+
+/**
+ * All slots in doubt of the master and of masters that exchange slots with it: the tool moves slots one after
+ * another.
+ */
+function ofMover({ node, address }: Mover, before: Topology, now: Topology): Group {
+  const lines = [...before.nodes, ...now.nodes].filter(({ id }) => id === node.id);
+  const ends = new Set([
+    node.id,
+    ...lines.flatMap(({ migrating, importing }) => [...migrating, ...importing].map(({ nodeId }) => nodeId)),
+  ]);
+  const claimants = claimantsBySlot(now);
+  const slots = [...slotsInDoubt(now)].filter((slot) => claimants[slot]?.some(({ id }) => ends.has(id)));
+  return {
+    slots: new SlotSet(slots),
+    reason: `another tool is connected to ${nameOfNode(node)} from ${address}.`,
+  };
+}

@@ -1,0 +1,105 @@
+/**
+ * Finds masters on which another tool is moving slots: redis-cli, valkey-cli, or a trib process that does not answer.
+ *
+ * Half-moved slots alone prove nothing, since the tool may have died. There must also be a client whose last commands
+ * belong to a move, and which continues with them or changes the slots during the check.
+ */
+import { openSlotsOf } from '../../cluster/replica-slots.ts';
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { pollFor } from '../../core/clock.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
+import type { OpenSlot } from '../../protocol/text/nodes.ts';
+import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import type { JobTools } from './job.ts';
+
+/** CLIENT LIST counts idle time in whole seconds: after this time an inactive client is idle for at least 1 s. */
+const watchMs = 1100;
+const pauseMs = 100;
+/** Redis before 7.0 does not report subcommands. */
+const movingCommands = new Set(['migrate', 'cluster|setslot', 'cluster|getkeysinslot', 'cluster']);
+
+export interface Mover {
+  readonly node: ClusterNode;
+  /** Address of the client that moves slots. */
+  readonly address: string;
+}
+
+/**
+ * `known`: slots that trib jobs move, which do not indicate another tool. Takes a second if a client may be moving
+ * other slots, otherwise no time. Never throws.
+ */
+export async function findMovers(
+  tools: JobTools,
+  topology: Topology,
+  known: SlotSet,
+): Promise<readonly Mover[]> {
+  const movers = await Promise.all(
+    answeringMasters(topology).map(async (node) => {
+      const open = new SlotSet(openSlotsOf(node).filter((slot) => !known.has(slot)));
+      if (open.size === 0) return undefined;
+      return findMover(tools, node, open, known.size > 0).catch(() => undefined);
+    }),
+  );
+  return movers.filter((mover) => mover !== undefined);
+}
+
+/** `besideJobs`: a client that continues with MIGRATE may be a known trib job. */
+async function findMover(
+  tools: JobTools,
+  node: ClusterNode,
+  open: SlotSet,
+  besideJobs: boolean,
+): Promise<Mover | undefined> {
+  const { pool, clock } = tools;
+  const suspects = (await listClients(tools, node)).filter(
+    ({ idleSeconds, command }) => idleSeconds <= 1 && movingCommands.has(command),
+  );
+  const [first] = suspects;
+  if (first === undefined) return undefined;
+  const before = await stateOf(tools, node, open);
+  const hasChanged = async (): Promise<true | undefined> =>
+    hasMoved(before, await stateOf(tools, node, open)) || undefined;
+  if (await pollFor(clock, { timeoutMs: watchMs, pauseMs }, hasChanged))
+    return { node, address: first.address };
+  if (besideJobs) return undefined;
+  const busy = (await listClients({ pool }, node)).find(
+    ({ id, idleSeconds, command }) =>
+      idleSeconds === 0 && command === 'migrate' && suspects.some((suspect) => suspect.id === id),
+  );
+  return busy === undefined ? undefined : { node, address: busy.address };
+}
+
+async function listClients(
+  { pool }: Pick<JobTools, 'pool'>,
+  { address }: ClusterNode,
+): Promise<ListedClient[]> {
+  return parseClients(String(await pool.at(address).call(['CLIENT', 'LIST'], { repeatable: true })));
+}
+
+/** Number of keys by migrating slot. Importing slots have -1, since clients write to them too. */
+type SlotState = ReadonlyMap<number, number>;
+
+async function stateOf(
+  { pool }: Pick<JobTools, 'pool'>,
+  { address }: ClusterNode,
+  slots: SlotSet,
+): Promise<SlotState> {
+  const client = pool.at(address);
+  const own = await fetchOwnNode(client);
+  const openIn = (list: readonly OpenSlot[] = []): number[] =>
+    list.map(({ slot }) => slot).filter((slot) => slots.has(slot));
+  const migrating = openIn(own?.migrating);
+  const counts = await countKeys(client, migrating);
+  return new Map([
+    ...openIn(own?.importing).map((slot): [number, number] => [slot, -1]),
+    ...migrating.map((slot, index): [number, number] => [slot, counts[index] ?? 0]),
+  ]);
+}
+
+/** True if a slot was closed or lost keys. */
+function hasMoved(before: SlotState, now: SlotState): boolean {
+  return [...before].some(([slot, keys]) => (now.get(slot) ?? Number.NEGATIVE_INFINITY) < keys);
+}

@@ -1,0 +1,76 @@
+/** Defines the options and tools common to all operations. */
+
+import type { ClientOptions } from '../client/node-client.ts';
+import type { ClientPool } from '../client/pool.ts';
+import type { TlsSettings } from '../client/tls.ts';
+import type { Topology } from '../cluster/topology.ts';
+import type { Clock } from '../core/clock.ts';
+import type { Random } from '../core/random.ts';
+import type { Plan, SafetyOptions } from '../plan/plan.ts';
+import type { Address, Credentials } from '../protocol/text/addresses.ts';
+import { defaultJoinTimeoutMs, type StepContext } from './context.ts';
+import type { Job } from './jobs/job.ts';
+import type { Pace } from './pace.ts';
+
+export interface OperationOptions extends SafetyOptions {
+  readonly credentials?: Credentials | undefined;
+  /** Credentials of the external server from which keys are imported. */
+  readonly sourceCredentials?: Credentials | undefined;
+  /** Undefined: connect without TLS. */
+  readonly tls?: TlsSettings | undefined;
+  readonly client?: Partial<ClientOptions>;
+  readonly clock?: Clock;
+  readonly random?: Random;
+  /** Aborted: finish work in progress and leave the rest. */
+  readonly signal?: AbortSignal;
+  /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
+  readonly allowDataLoss?: boolean | undefined;
+  /** Stop after the plan. */
+  readonly dryRun?: boolean;
+  /** Called with the plan before any change; without it the plan is approved. */
+  readonly approve?: (plan: Plan, topology: Topology) => Promise<boolean>;
+  /**
+   * Saves the plan before its first effect, or the plan of a dry run if requested. Returns the file name if it should
+   * be reported.
+   */
+  readonly savePlan?: (plan: Plan) => Promise<string | undefined>;
+  readonly joinTimeoutMs?: number;
+  /** Changes the pace of running moves. Each operation needs its own. */
+  readonly pace?: Pace;
+}
+
+/** For operations on an existing cluster. */
+export interface SeededOptions extends OperationOptions {
+  /** Nodes of the cluster, tried in order. */
+  readonly seeds: readonly Address[];
+}
+
+export interface Tools {
+  readonly pool: ClientPool;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly pace: Pace;
+  /** ID of this run among the running jobs. */
+  readonly jobId: string;
+  /** Answers other trib processes once the run has claimed its nodes. */
+  readonly job: Job;
+  /** Aborted when the caller aborts the operation or stops reading its events. */
+  readonly signal: AbortSignal;
+}
+
+export function stepContext(
+  { pool, clock, pace, signal }: Tools,
+  options: OperationOptions,
+  plan: Plan,
+): Omit<StepContext, 'emit'> {
+  pace.start(plan.options);
+  return {
+    pool,
+    clock,
+    signal,
+    moveOptions: plan.options,
+    sourceCredentials: options.sourceCredentials,
+    pace,
+    joinTimeoutMs: options.joinTimeoutMs ?? defaultJoinTimeoutMs,
+  };
+}

@@ -1,0 +1,150 @@
+/**
+ * Makes the masters of a new cluster serve at once: each replicates the node that owns its slots until it reports
+ * cluster_state:ok, and is then promoted. See plan/steps/activate-masters.ts for the reason.
+ */
+import { ReplyError, refusal } from '../client/command.ts';
+import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
+import { isUnknownNode } from '../protocol/text/server-replies.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+import { askNode, askPatiently } from '../survey/survey.ts';
+import { failover, takeOver } from './failover/run.ts';
+import { introduce } from './meet/run.ts';
+
+/**
+ * Interval of MEET commands, which make nodes exchange slots and roles at once instead of with the next regular
+ * packet.
+ */
+const nudgePauseMs = 100;
+/** Longest pause of writes on the former owner, so that no client writes data that the new master would miss. */
+const writePauseMs = 250;
+
+export async function activateMasters(
+  { masters }: ActivateMasters,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  const waiting = await filterAsync(masters, async ({ node }) => !(await isServing(node, context)));
+  const holders = masters.map(({ through }) => through);
+  await Promise.all(waiting.map((master) => untilReady(master, holders, context)));
+  // One after another: masters promoted at the same time would choose the same epoch.
+  for (const master of waiting) await takeSlots(master, context);
+  await Promise.all(masters.map((master) => untilHandedOver(master, context)));
+  const owners = masters.map(({ node }) => node);
+  await Promise.all(owners.map((owner) => untilKnowsOwners(owner, owners, context)));
+  return waiting.length === 0 ? 'already' : 'done';
+}
+
+async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
+  const results = await Promise.all(items.map(test));
+  return items.filter((_, index) => results[index]);
+}
+
+async function isServing({ id, address }: NodeRef, { pool }: StepContext): Promise<boolean> {
+  const view = await askNode(pool, address);
+  const own = lineIn(view, id);
+  return own?.masterId === undefined && (own?.slots.length ?? 0) > 0;
+}
+
+/** Waits until the node replicates the owner of its slots and would serve clients. */
+async function untilReady(
+  { node, through }: Activation,
+  holders: readonly NodeRef[],
+  context: StepContext,
+): Promise<void> {
+  const command = ['CLUSTER', 'REPLICATE', through.id];
+  await untilSo(node, context, async (view, isNudged) => {
+    if (lineIn(view, node.id)?.masterId !== through.id) {
+      const [reply] = await context.pool.at(node.address).pipeline([command], { repeatable: true });
+      if (reply instanceof ReplyError && !isUnknownNode(reply.message))
+        throw refusal(node.address, command, reply);
+      return 'it does not know the owner of its slots yet';
+    }
+    if (view.state === 'ok') return undefined;
+    return (await whyUnaware(view, node, holders, isNudged, context)) ?? 'it refuses clients';
+  });
+}
+
+/** Returns a reason unless the node knows the slots of all `owners`. In a "nudged" round they introduce themselves. */
+async function whyUnaware(
+  view: NodeView,
+  node: NodeRef,
+  owners: readonly NodeRef[],
+  isNudged: boolean,
+  context: StepContext,
+): Promise<string | undefined> {
+  const unknown = owners.filter(({ id }) => (lineIn(view, id)?.slots.length ?? 0) === 0);
+  if (unknown.length === 0) return undefined;
+  if (isNudged)
+    await introduce(
+      unknown.map((owner) => [owner, node] as const),
+      context,
+    );
+  return 'it does not know the slots of all masters yet';
+}
+
+async function takeSlots({ node, through }: Activation, context: StepContext): Promise<void> {
+  if (await pausedWithoutKeys(through, context))
+    await failover({ kind: 'failover', replica: node, master: through, way: 'takeover' }, context);
+  // With a short node timeout the owner already serves clients, which may have written to it.
+  else await takeOver({ kind: 'take-over', node, master: through }, context);
+}
+
+/** True if the node has no keys and accepts no writes for a moment. */
+async function pausedWithoutKeys({ address }: NodeRef, { pool }: StepContext): Promise<boolean> {
+  // Servers before 6.2 cannot pause writes alone.
+  for (const mode of [['WRITE'], []]) {
+    const pause = ['CLIENT', 'PAUSE', writePauseMs, ...mode];
+    const replies = await pool.at(address).pipeline([['MULTI'], ['DBSIZE'], pause, ['EXEC']]);
+    const results = replies.at(-1);
+    if (!Array.isArray(results) || results[1] instanceof ReplyError) continue;
+    return results[0] === 0;
+  }
+  return false;
+}
+
+/** Waits until the former owner knows the new one, so that it can become a replica. */
+async function untilHandedOver({ node, through }: Activation, context: StepContext): Promise<void> {
+  await untilSo(through, context, async (view, isNudged) => {
+    if (lineIn(view, through.id)?.slots.length === 0) return undefined;
+    if (isNudged) await introduce([[node, through]], context);
+    return `it does not know yet that ${nameOfRef(node)} owns its slots`;
+  });
+}
+
+/**
+ * Waits until the node serves clients and knows the new owners. A former owner is about to become a replica: if the
+ * node still took its slots for assigned to it, they would be unassigned then, and the node would refuse clients.
+ */
+async function untilKnowsOwners(
+  node: NodeRef,
+  owners: readonly NodeRef[],
+  context: StepContext,
+): Promise<void> {
+  await untilSo(node, context, async (view, isNudged) => {
+    const reason = await whyUnaware(view, node, owners, isNudged, context);
+    return reason ?? (view.state === 'ok' ? undefined : 'it refuses clients');
+  });
+}
+
+/** Polls the node until `whyNot` returns undefined; in a "nudged" round other nodes should send it their state. */
+async function untilSo(
+  node: NodeRef,
+  context: StepContext,
+  whyNot: (view: NodeView, isNudged: boolean) => Promise<string | undefined>,
+): Promise<void> {
+  let nextNudgeMs = 0;
+  await poll(
+    context,
+    async (elapsedMs) => {
+      const views = await askPatiently(context.pool, [node.address]);
+      if (typeof views === 'string') return views;
+      const isNudged = elapsedMs >= nextNudgeMs;
+      if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;
+      return whyNot(views[0] as NodeView, isNudged);
+    },
+    (reason) =>
+      new TribError('timeout', `The cluster was created, but ${nameOfRef(node)} is not ready: ${reason}.`),
+  );
+}

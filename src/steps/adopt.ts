@@ -1,0 +1,46 @@
+/**
+ * Makes a node the master of slots whose keys it has.
+ *
+ * A server that starts without its nodes.conf claims the slots of its keys, with epoch 0. If it met the cluster like that,
+ * it would lose the slots and delete the keys. So it drops its claims, joins, and takes the slots with a new epoch.
+ * Source: Redis cluster.c verifyClusterConfigWithData, clusterUpdateSlotsConfigWith.
+ */
+import { isAlone } from '../cluster/node-state.ts';
+import { TribError } from '../core/errors.ts';
+import type { Adopt } from '../plan/steps/adopt.ts';
+import { nameOfRef } from '../plan/steps/step-kind.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { askLoadedNode } from '../runtime/ask-loaded.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+import { ownLineOf } from '../survey/cluster-nodes.ts';
+import { announceSlots } from './claims/announce.ts';
+import { takeSlots } from './claims/run.ts';
+import { join } from './join.ts';
+
+export async function adopt(step: Adopt, context: StepContext): Promise<'done' | 'already'> {
+  const { node, slots, members } = step;
+  const client = context.pool.at(node.address);
+  const view = await askLoadedNode(context, node.address);
+  const own = ownLineOf(view.lines);
+  if (own?.id !== node.id) throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`);
+  // Unlike CLUSTER RESET, this keeps the data of a replica.
+  if (own.masterId !== undefined) await client.demand(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
+  else if (isAlone({ view }) && own.slots.length > 0)
+    await client.demand(['CLUSTER', 'DELSLOTS', ...SlotSet.fromRanges(own.slots)]);
+  await join({ kind: 'join', node, members }, context);
+  await untilEpochIsKnown(step, context);
+  const outcome = await takeSlots({ kind: 'take-slots', node, slots, target: undefined }, context);
+  await announceSlots({ kind: 'announce-slots', owner: node, slots, nodes: members }, context);
+  return outcome;
+}
+
+/** The new epoch must exceed that of the former master, which the node may never hear of. */
+async function untilEpochIsKnown({ node, members }: Adopt, context: StepContext): Promise<void> {
+  const views = await Promise.all(members.map(({ address }) => askLoadedNode(context, address)));
+  const epoch = Math.max(0, ...views.map(({ currentEpoch }) => currentEpoch));
+  await poll(
+    context,
+    async () => ((await askLoadedNode(context, node.address)).currentEpoch >= epoch ? undefined : epoch),
+    () => new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`),
+  );
+}

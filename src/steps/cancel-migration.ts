@@ -1,0 +1,22 @@
+/** Cancels a failed atomic migration of Redis on the ends that keep it. */
+
+import type { CancelMigration } from '../plan/steps/cancel-migration.ts';
+import { isStuck } from '../protocol/text/slot-migrations.ts';
+import type { StepContext } from '../runtime/context.ts';
+import { cancelTask, taskOf } from './move-slots/atomic-tasks.ts';
+
+export async function cancelMigration(
+  { id, nodes }: CancelMigration,
+  { pool }: StepContext,
+): Promise<'done' | 'already'> {
+  let isCancelled = false;
+  for (const { address } of nodes) {
+    const client = pool.at(address);
+    const task = await taskOf(client);
+    if (task?.id !== id) continue;
+    // A source whose task runs again may be handing over the slots; see cancelOnBothEnds.
+    const isSafe = isCancelled || task.operation === 'import' || isStuck(task);
+    if (isSafe && (await cancelTask(client, id))) isCancelled = true;
+  }
+  return isCancelled ? 'done' : 'already';
+}

@@ -1,0 +1,79 @@
+/**
+ * Copies functions from one server to another. Servers before 7.0 have no functions. Source:
+ * redis-cli.c clusterManagerCommandAddNode.
+ */
+
+import { type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { TribError } from '../core/errors.ts';
+import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { isUnknownCommand } from '../protocol/text/server-replies.ts';
+import type { StepContext } from '../runtime/context.ts';
+import { poolOfSource } from './import-keys/source.ts';
+
+const list = ['FUNCTION', 'LIST', 'WITHCODE'] as const;
+const dump = ['FUNCTION', 'DUMP'] as const;
+
+export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<'done' | 'already'> {
+  const source = context.pool.at(step.source.address);
+  const target = context.pool.at(step.target.address);
+  const wanted = await librariesOf(source);
+  if (wanted.size === 0) return 'already';
+  const present = await librariesOf(target);
+  if (present.size > 0) {
+    const same =
+      present.size === wanted.size && [...present].every(([name, code]) => wanted.get(name) === code);
+    if (same) return 'already';
+    throw new TribError('unsafe', `${formatAddress(target.address)} already has other functions.`, {
+      hint: 'If they are not needed, run FUNCTION FLUSH on it, then trib resume.',
+    });
+  }
+  const payload = await source.demand(dump, { repeatable: true });
+  if (!Buffer.isBuffer(payload)) return 'already';
+  await target.demand(['FUNCTION', 'RESTORE', payload]);
+  return 'done';
+}
+
+/** Never replaces a library that the target has. */
+export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<'done' | 'already'> {
+  const { pool, sourceCredentials } = context;
+  const target = pool.at(step.target.address);
+  const present = await librariesOf(target);
+  const missing = step.libraries.filter((name) => !present.has(name));
+  if (missing.length === 0) return 'already';
+  const sources = poolOfSource(pool, step.isExternal ? sourceCredentials : pool.options.credentials);
+  const libraries = await librariesOf(sources.at(step.source)).finally(() => sources.close());
+  for (const code of missing.flatMap((name) => libraries.get(name) ?? []))
+    await target.demand(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
+  return 'done';
+}
+
+/** The code of each library by name; empty if the server does not support functions. Throws a TribError. */
+export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<string, string>> {
+  const [reply = null] = await client.pipeline([list], { repeatable: true });
+  if (reply instanceof ReplyError) {
+    if (isUnknownCommand(reply.message)) return new Map();
+    throw refusal(client.address, list, reply);
+  }
+  return librariesIn(reply);
+}
+
+/** Parses the reply to FUNCTION LIST WITHCODE. */
+export function librariesIn(reply: Reply | undefined): ReadonlyMap<string, string> {
+  const libraries = Array.isArray(reply) ? reply.map(fieldsOf) : [];
+  return new Map(
+    libraries.map((fields) => [fields.get('library_name') ?? '', fields.get('library_code') ?? '']),
+  );
+}
+
+/** Field names and values alternate. */
+function fieldsOf(library: Reply): Map<string, string> {
+  const words = Array.isArray(library) ? library : [];
+  const fields = new Map<string, string>();
+  for (let at = 0; at + 1 < words.length; at += 2) {
+    const value = words[at + 1];
+    if (Buffer.isBuffer(value)) fields.set(String(words[at]), value.toString('latin1'));
+  }
+  return fields;
+}

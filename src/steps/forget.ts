@@ -1,0 +1,132 @@
+/**
+ * Makes all other nodes forget one: sends CLUSTER FORGET to all at once, since gossip can add the node again after 60
+ * s. Includes replicas, which gossip too.
+ */
+import { ReplyError, refusal } from '../client/command.ts';
+import { isFailing, isSettled } from '../cluster/merge.ts';
+import { TribError } from '../core/errors.ts';
+import type { NodeRef } from '../plan/plan.ts';
+import type { Forget } from '../plan/steps/forget.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
+import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+
+/** Reply timeout, so that a node that hangs does not delay the others. */
+const patienceMs = 5000;
+
+interface Answer {
+  readonly node: NodeRef;
+  /** Its CLUSTER NODES; undefined if it does not answer. */
+  readonly lines: readonly NodeLine[] | undefined;
+}
+
+export async function forget(step: Forget, context: StepContext): Promise<'done' | 'already'> {
+  let sent = false;
+  const unreachable = new Set<string>();
+  const remaining = new Map(step.nodes.map((node) => [node.id, node]));
+  await poll(
+    context,
+    async () => {
+      const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));
+      const answers = await Promise.all(asked.map((node) => ask(node, context)));
+      for (const { node, lines } of answers)
+        if (lines === undefined) reportUnreachable(step, node, unreachable, context);
+      // A node that joined after the plan was made would add the forgotten node again.
+      const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
+      for (const node of more) remaining.set(node.id, node);
+      const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
+      const [example] = knowing;
+      if (example === undefined) return more.length === 0 ? undefined : 'not all nodes were queried';
+      const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
+      const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
+      context.emit({ type: 'waiting', missing: knowing.length, example: reason });
+      if (obstacle !== undefined) return reason;
+      sent = true;
+      await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));
+      return reason;
+    },
+    (reason) =>
+      new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
+        hint: 'See trib check. If the node has slots, move them away with trib drain or trib del-node --drain.',
+      }),
+  );
+  return sent ? 'done' : 'already';
+}
+
+function nodesIn(answers: readonly Answer[]): NodeRef[] {
+  const lines = answers
+    .flatMap((answer) => answer.lines ?? [])
+    .filter((line) => isSettled(line) && line.ip !== '');
+  return lines
+    .filter(({ flags, port }) => !flags.includes('noaddr') && port > 0)
+    .map(({ id, ip, port, busPort }) => ({ id, address: { host: ip, port }, busPort }));
+}
+
+async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
+  try {
+    const command = ['CLUSTER', 'NODES'];
+    const reply = await pool.at(node.address).demand(command, { repeatable: true, timeoutMs: patienceMs });
+    return { node, lines: parseNodes(String(reply)) };
+  } catch (error) {
+    if (!(error instanceof TribError) || error.code === 'auth') throw error;
+    return { node, lines: undefined };
+  }
+}
+
+function reportUnreachable(
+  step: Forget,
+  node: NodeRef,
+  unreachable: Set<string>,
+  context: StepContext,
+): void {
+  unreachable.add(node.id);
+  const name = formatAddress(node.address);
+  context.emit({
+    type: 'note',
+    severity: 'warning',
+    message: `${name} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`,
+  });
+}
+
+/**
+ * Why FORGET has to wait: a handshake between the node and another is in progress. A MEET that arrives after FORGET
+ * adds the node again, and moves of slots end with some (see redis70-stale-claims.ts). Undefined if there is none.
+ */
+async function pendingHandshake(
+  step: Forget,
+  answers: readonly Answer[],
+  context: StepContext,
+): Promise<string | undefined> {
+  const all = answers.flatMap((answer) => answer.lines ?? []);
+  const seen = all.find(({ id, ip, flags }) => id === step.id && ip !== '' && !flags.includes('noaddr'));
+  // Handshakes with a failed node cannot succeed.
+  if (seen === undefined || all.some((line) => line.id === step.id && isFailing(line))) return undefined;
+  const address = { host: seen.ip, port: seen.port };
+  const isMet = all.some((line) => !isSettled(line) && line.ip === seen.ip && line.port === seen.port);
+  if (isMet) return `${formatAddress(address)} has a handshake in progress with another node`;
+  const { lines } = await ask({ id: step.id, address, busPort: seen.busPort }, context);
+  const isItself = lines?.some(({ id, flags }) => id === step.id && flags.includes('myself')) === true;
+  const meets = isItself && lines?.some((line) => !isSettled(line)) === true;
+  return meets ? `${formatAddress(address)} has a handshake in progress with another node` : undefined;
+}
+
+/** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */
+function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]): string | undefined {
+  if (superseded === true) return undefined;
+  const outdated = knowing.find(({ lines }) =>
+    lines?.some((line) => line.id === id && line.slots.length > 0),
+  );
+  return outdated === undefined
+    ? undefined
+    : `${formatAddress(outdated.node.address)} still lists slots for it`;
+}
+
+async function sendForget({ id }: Forget, { address }: NodeRef, { pool }: StepContext): Promise<void> {
+  const command = ['CLUSTER', 'FORGET', id];
+  const [reply] = await pool.at(address).pipeline([command], { repeatable: true });
+  if (!(reply instanceof ReplyError)) return;
+  // The node may already be forgotten, and a replica that is about to follow another master does not know that yet.
+  if (isUnknownNode(reply.message) || isOwnMaster(reply.message)) return;
+  throw refusal(address, command, reply);
+}

@@ -1,0 +1,137 @@
+/**
+ * Moves misplaced keys to the owner of their slot.
+ *
+ * The owner serves clients meanwhile, so nothing is overwritten there: if it already has a key, the values are
+ * compared, and the misplaced copy is deleted if they are equal or if the operator prefers the owner's value. The
+ * source imports the slot during this, since it would redirect MIGRATE otherwise.
+ */
+
+import type { Command } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { TribError } from '../core/errors.ts';
+import type { GatherKeys } from '../plan/plan.ts';
+import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Address } from '../protocol/text/addresses.ts';
+import { parseInfo } from '../protocol/text/info.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { hidesUnownedKeys, versionOf } from '../protocol/text/server-replies.ts';
+import type { StepContext } from '../runtime/context.ts';
+import { untilReplicated } from '../runtime/guards/until-ready.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { databasesOf } from '../survey/databases.ts';
+import { countKeys } from '../survey/slot-keys.ts';
+import { differOnTwoNodes } from '../transfer/keys-differ.ts';
+import { SizeGuard } from '../transfer/migrate/large-keys.ts';
+import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
+import { targetForSource } from '../transfer/migrate/target-for-source.ts';
+import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import {
+  allowMore,
+  keysSkipped,
+  keysTooLarge,
+  raiseTimeout,
+  StuckSlot,
+  stuckBecause,
+} from '../transfer/stuck-slot.ts';
+
+const slotsAtOnce = 256;
+
+/**
+ * Returns the rest of the step after an interruption. Throws KeysDiffer if differing keys are left, and a TribError
+ * if only keys that are too large are left or a node refuses. No key is lost.
+ */
+export async function gatherKeys(
+  step: GatherKeys,
+  context: StepContext,
+): Promise<'done' | 'already' | GatherKeys> {
+  const [source, owner] = [context.pool.at(step.source.address), context.pool.at(step.target.address)];
+  const [lines, ownerLine] = await Promise.all([fetchNodes(source), fetchOwnNode(owner)]);
+  const own = ownLineOf(lines);
+  // A replica has no keys that its master lacks.
+  if (!isMaster(own)) return 'already';
+  const slots = slotsToGather(step, own, ownerLine);
+  const seen = lines.find(({ id }) => id === step.target.id);
+  const ownerForSource = await targetForSource(source, owner, seen);
+  const guard = await SizeGuard.of({ source, stream: source, sourceImports: true }, context);
+  const ends = { source, stream: source, target: owner, targetForSource: ownerForSource, targetServes: true };
+  const drainer = new SlotDrainer(ends, guard, context);
+  const stuck: StuckSlot[] = [];
+  const info = parseInfo(String(await source.demand(['INFO', 'server'], { repeatable: true })));
+  const hides = hidesUnownedKeys(versionOf(info));
+  let did = false;
+  for (let at = 0; at < slots.length; at += slotsAtOnce) {
+    if (context.signal?.aborted === true) return { ...step, slots: rangesOf(slots.slice(at)) };
+    const chunk = slots.slice(at, at + slotsAtOnce);
+    const importing = new Set(own.importing.map(({ slot }) => slot));
+    const counts = await countKeys(source, chunk);
+    const todo = chunk.filter((slot, index) => hides || (counts[index] ?? 0) > 0 || importing.has(slot));
+    if (todo.length === 0) continue;
+    did = true;
+    await openOnSource(source, step.target.id, todo, lines);
+    const drained: number[] = [];
+    const databases = await databasesOf(source);
+    for (const slot of todo) {
+      try {
+        await drainer.drain(slot, { databases, listed: undefined });
+        drained.push(slot);
+      } catch (error) {
+        if (!(error instanceof StuckSlot)) throw error;
+        stuck.push(error);
+      }
+    }
+    await demandAll(source, setStable(drained));
+  }
+  await untilReplicated(context);
+  if (stuck.length > 0) throw whyLeft(source.address, owner.address, stuck);
+  return did ? 'done' : 'already';
+}
+
+/** Slots of the step that the owner has and does not migrate: it accepts new keys only for those. */
+function slotsToGather(step: GatherKeys, own: NodeLine, ownerLine: NodeLine | undefined): number[] {
+  const owned = SlotSet.fromRanges(ownerLine?.slots ?? []);
+  const migrating = new Set(ownerLine?.migrating.map(({ slot }) => slot));
+  const claimed = SlotSet.fromRanges(own.slots);
+  return [...SlotSet.fromRanges(step.slots)].filter(
+    (slot) => owned.has(slot) && !migrating.has(slot) && !claimed.has(slot),
+  );
+}
+
+/** The source must know some owner of each slot: it refuses all commands for unassigned slots. */
+async function openOnSource(
+  source: NodeClient,
+  ownerId: string,
+  slots: readonly number[],
+  lines: readonly NodeLine[],
+): Promise<void> {
+  const known = SlotSet.fromRanges(lines.find(({ id }) => id === ownerId)?.slots ?? []);
+  await demandAll(
+    source,
+    slots.flatMap((slot): Command[] => [
+      ...(known.has(slot) ? [] : setSlots([slot], 'NODE', ownerId)),
+      ...setSlots([slot], 'IMPORTING', ownerId),
+    ]),
+  );
+}
+
+/** Reports differing keys before others. */
+export function whyLeft(source: Address, owner: Address, stuck: readonly StuckSlot[]): TribError {
+  const differing = stuckBecause(stuck, 'differs');
+  if (differing.length === 0) return whyTheyStay(source, stuck);
+  const nodes = [owner, source] as const;
+  const hint =
+    "Nothing was overwritten. Delete the wrong copies, or run it again with --replace to keep the owner's values.";
+  return differOnTwoNodes(
+    source,
+    owner,
+    differing.map((each) => ({ ...each, nodes })),
+    hint,
+  );
+}
+
+/** Reports keys that stay because of their size. */
+function whyTheyStay(source: Address, stuck: readonly StuckSlot[]): TribError {
+  const large = stuckBecause(stuck, 'too large');
+  const stay = 'They were not moved, so clients cannot find them.';
+  if (large.length > 0) return keysTooLarge(source, large, `${stay} ${raiseTimeout}, then run fix again.`);
+  return keysSkipped(stuckBecause(stuck, 'skipped'), `${stay} Run fix again with ${allowMore}.`);
+}

@@ -1,0 +1,78 @@
+/** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
+import { openSlotsOf } from '../cluster/replica-slots.ts';
+import { TribError } from '../core/errors.ts';
+import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import type { OpenSlot } from '../protocol/text/nodes.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+import { fetchOwnNode, isMaster } from '../survey/cluster-nodes.ts';
+import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+
+/** Skips slots that the source no longer owns. */
+export async function openSlotsBetween(
+  { source, target, slots }: OpenSlots,
+  { pool }: StepContext,
+): Promise<'done' | 'already'> {
+  const [giver, taker] = [pool.at(source.address), pool.at(target.address)];
+  const [own, other] = await Promise.all([fetchOwnNode(giver), fetchOwnNode(taker)]);
+  if (!isMaster(own)) return 'already';
+  const given = SlotSet.fromRanges(own.slots);
+  const taken = SlotSet.fromRanges(other?.slots ?? []);
+  const wanted = [...SlotSet.fromRanges(slots)].filter((slot) => given.has(slot) && !taken.has(slot));
+  const toImport = without(wanted, other?.importing ?? [], source.id);
+  const toMigrate = without(wanted, own.migrating, target.id);
+  await demandAll(taker, setSlots(toImport, 'IMPORTING', source.id));
+  await demandAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
+  return toImport.length + toMigrate.length === 0 ? 'already' : 'done';
+}
+
+/** Skips slots whose open state has changed. */
+export async function closeSlots(
+  { node, state, otherId, slots }: CloseSlots,
+  { pool }: StepContext,
+): Promise<'done' | 'already'> {
+  const client = pool.at(node.address);
+  const own = await fetchOwnNode(client);
+  if (!isMaster(own)) return 'already';
+  const wanted = SlotSet.fromRanges(slots);
+  const open = own[state].filter(({ slot, nodeId }) => nodeId === otherId && wanted.has(slot));
+  await demandAll(client, setStable(open.map(({ slot }) => slot)));
+  return open.length === 0 ? 'already' : 'done';
+}
+
+/**
+ * Sends SETSLOT STABLE to the master, which replicates it whether the slot is open on the master or not (valkey
+ * cluster_legacy.c clusterCommandSetSlot). Skips slots that the master has opened meanwhile.
+ */
+export async function closeOnReplica(
+  { replica, master, slots }: CloseOnReplica,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  const [follower, leader] = [context.pool.at(replica.address), context.pool.at(master.address)];
+  const wanted = SlotSet.fromRanges(slots);
+  const leftOpen = async (): Promise<number[]> => {
+    // Query the replica first: a change that is being replicated has then already reached the master.
+    const own = await fetchOwnNode(follower);
+    const kept = await fetchOwnNode(leader);
+    if (own?.masterId !== master.id || !isMaster(kept)) return [];
+    const openOnMaster = new Set(openSlotsOf(kept));
+    return openSlotsOf(own).filter((slot) => wanted.has(slot) && !openOnMaster.has(slot));
+  };
+  const open = await leftOpen();
+  if (open.length === 0) return 'already';
+  await demandAll(leader, setStable(open));
+  await poll(
+    context,
+    async () => ((await leftOpen()).length === 0 ? undefined : 'open'),
+    () =>
+      new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
+        hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,
+      }),
+  );
+  return 'done';
+}
+
+function without(slots: readonly number[], open: readonly OpenSlot[], otherId: string): number[] {
+  const done = new Set(open.filter(({ nodeId }) => nodeId === otherId).map(({ slot }) => slot));
+  return slots.filter((slot) => !done.has(slot));
+}

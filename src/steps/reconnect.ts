@@ -1,0 +1,113 @@
+/**
+ * Reconnects the members of a cluster after their addresses changed or they forgot each other. A MEET to a known
+ * node ID updates its address (cluster.c nodeUpdateAddressIfNeeded).
+ *
+ * Masters come first: a replica that joins while masters still mark each other as failed could win an election with
+ * older data.
+ */
+
+import { isFailing } from '../cluster/merge.ts';
+import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { Reconnect } from '../plan/steps/reconnect.ts';
+import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import { askPatiently } from '../survey/survey.ts';
+import { introduce } from './meet/run.ts';
+
+/** Interval after which unfinished handshakes are started again. */
+const repeatAfterMs = 1000;
+/** MEET commands per node and round; in large clusters gossip distributes the other addresses. */
+const maxMeetings = 16;
+/** For this time after a FORGET, newer servers tell each other to forget the node again. */
+const banMs = 60_000;
+/** Each node sends a packet at least once a second, so a ban shows within this time. */
+const banShowsWithinMs = 3000;
+
+export async function reconnect(
+  { nodes, forgotten }: Reconnect,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  const masters: NodeRef[] = [];
+  let mayBeBanned = false;
+  await poll(
+    context,
+    async () => {
+      const views = await askPatiently(
+        context.pool,
+        nodes.map(({ address }) => address),
+      );
+      if (typeof views === 'string') return views;
+      mayBeBanned = forgotten === true && views.some((view) => gossipsForgottenNodes(versionFrom(view)));
+      masters.push(...nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? []))));
+      return undefined;
+    },
+    (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
+  );
+  const patient = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
+  const outcomes = [
+    await connectAll(masters, 0, patient),
+    await connectAll(nodes, mayBeBanned ? banShowsWithinMs : 0, patient),
+  ];
+  return outcomes.includes('done') ? 'done' : 'already';
+}
+
+/** `holdMs`: how long the nodes must stay connected. */
+async function connectAll(
+  nodes: readonly NodeRef[],
+  holdMs: number,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  let rounds = 0;
+  let nextMeetMs = 0;
+  let apartMs = 0;
+  await poll(
+    context,
+    async (elapsedMs) => {
+      rounds++;
+      const views = await askPatiently(
+        context.pool,
+        nodes.map(({ address }) => address),
+      );
+      if (typeof views === 'string') return views;
+      const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
+      const index = apart.findIndex(({ length }) => length > 0);
+      const [from, to] = [nodes[index], apart[index]?.[0]];
+      if (from === undefined || to === undefined)
+        return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
+      apartMs = elapsedMs;
+      const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
+      context.emit({ type: 'waiting', missing: apart.flat().length, example: reason });
+      if (elapsedMs >= nextMeetMs) {
+        nextMeetMs = elapsedMs + repeatAfterMs;
+        await introduce(
+          nodes.flatMap((node, at) =>
+            (apart[at] ?? [])
+              .filter(({ id }) => !hasLink(views[at], id))
+              .slice(0, maxMeetings)
+              .map((other) => [node, other] as const),
+          ),
+          context,
+        );
+      }
+      return reason;
+    },
+    (reason) =>
+      new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
+        hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
+      }),
+  );
+  return rounds === 1 ? 'already' : 'done';
+}
+
+function hasLink(view: NodeView | undefined, id: string): boolean {
+  return view !== undefined && lineIn(view, id)?.linkState === 'connected';
+}
+
+/** Connected, and not marked as failing. */
+function reaches(view: NodeView, id: string): boolean {
+  const line = lineIn(view, id);
+  return line?.linkState === 'connected' && !isFailing(line);
+}

@@ -1,0 +1,17 @@
+/**
+ * Turns a replica into a master without slots. Only CLUSTER RESET SOFT can do this: it keeps the node ID, deletes the
+ * copy of the master's data, and makes the node forget the others, with which it then reconnects.
+ */
+
+import type { Release } from '../plan/steps/release.ts';
+import type { StepContext } from '../runtime/context.ts';
+import { askNode } from '../survey/survey.ts';
+import { join } from './join.ts';
+
+export async function release({ node, members }: Release, context: StepContext): Promise<'done' | 'already'> {
+  const view = await askNode(context.pool, node.address);
+  const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
+  if (isReplica) await context.pool.at(node.address).demand(['CLUSTER', 'RESET', 'SOFT']);
+  const joined = await join({ kind: 'join', node, members }, context);
+  return isReplica ? 'done' : joined;
+}

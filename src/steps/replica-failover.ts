@@ -1,0 +1,115 @@
+/** Sets cluster-replica-no-failover on nodes that replicate a master whose data they lack. */
+import type { Reply } from '../client/command.ts';
+import { TribError } from '../core/errors.ts';
+import type { NodeRef } from '../plan/plan.ts';
+import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { infoNumber, parseInfo } from '../protocol/text/info.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { keepsForeignOffset, versionOf } from '../protocol/text/server-replies.ts';
+import { Interrupted, poll, type StepContext } from '../runtime/context.ts';
+import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
+import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { askPatiently } from '../survey/survey.ts';
+
+export async function replicaFailover(
+  { nodes, allow }: ReplicaFailover,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  if (!allow) {
+    // A node that is gone cannot be elected.
+    const hold = async (node: NodeRef): Promise<void> => {
+      if ((await presenceOf(node, context)) !== 'gone') await setDirective(node, noFailover, 'yes', context);
+    };
+    await Promise.all(nodes.map(hold));
+    return 'done';
+  }
+  try {
+    await Promise.all(nodes.map((node) => untilSynchronised(node, context)));
+  } finally {
+    await setBack(nodes, noFailover, 'no', context);
+  }
+  return 'done';
+}
+
+/**
+ * The nodes that could win an election with the offset of another shard: they run a server with this bug, have a
+ * replication history, and do not have the setting yet. Skips nodes that do not answer or deny CONFIG.
+ */
+export async function nodesToHold(
+  nodes: readonly NodeRef[],
+  { pool }: Pick<StepContext, 'pool'>,
+): Promise<NodeRef[]> {
+  const questions = [
+    ['CONFIG', 'GET', noFailover],
+    ['INFO', 'server'],
+    ['INFO', 'replication'],
+  ];
+  const holds = await Promise.all(
+    nodes.map(async ({ address }) => {
+      const answers = await pool
+        .at(address)
+        .pipeline(questions, { repeatable: true })
+        .catch((error: unknown): Reply[] => {
+          if (error instanceof TribError) return [];
+          throw error;
+        });
+      const [setting, server, replication] = answers;
+      if (!Array.isArray(setting) || String(setting[1]) !== 'no') return false;
+      const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
+      return offset > 0 && keepsForeignOffset(versionOf(parseInfo(String(server))));
+    }),
+  );
+  return nodes.filter((_, index) => holds[index]);
+}
+
+/** A replica of a master without slots may stay there for good. After this time it counts as staying. */
+const followsWithinMs = 5000;
+
+/** Waits until the node is synchronized or a master. Throws only Interrupted, since the setting must be restored. */
+async function untilSynchronised(node: NodeRef, context: StepContext): Promise<void> {
+  const { emit } = context;
+  const lacking = `${formatAddress(node.address)} does not have the data of its master`;
+  try {
+    await poll(
+      context,
+      async (elapsedMs) => {
+        if ((await presenceOf(node, context)) === 'gone') return undefined;
+        const views = await askPatiently(context.pool, [node.address]);
+        if (typeof views === 'string') return views;
+        const [view] = views;
+        const own = view?.lines.find(({ id }) => id === view.id);
+        if (view === undefined || own?.masterId === undefined) return undefined;
+        const master = await lineOfMaster(own.masterId, view.lines, context);
+        // The node will follow the master of its master, but learns of it from gossip.
+        if (master?.masterId !== undefined) return lacking;
+        if (master?.slots.length === 0) return elapsedMs > followsWithinMs ? undefined : lacking;
+        if (view.masterLinkUp === true) return undefined;
+        emit({ type: 'waiting', missing: 1, example: `${lacking} yet` });
+        return lacking;
+      },
+      (reason) => new TribError('timeout', `${reason}.`),
+    );
+  } catch (error) {
+    if (error instanceof Interrupted || !(error instanceof TribError)) throw error;
+    const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
+    emit({ type: 'note', severity: 'warning', message });
+  }
+}
+
+/** The master as it describes itself, since its replica may not know yet that it has lost its slots. */
+async function lineOfMaster(
+  id: string,
+  seenByReplica: readonly NodeLine[],
+  { pool }: StepContext,
+): Promise<NodeLine | undefined> {
+  const seen = seenByReplica.find((line) => line.id === id);
+  if (seen === undefined) return undefined;
+  try {
+    const own = ownLineOf(await fetchNodes(pool.at({ host: seen.ip, port: seen.port })));
+    return own?.id === id ? own : seen;
+  } catch (error) {
+    if (error instanceof TribError) return seen;
+    throw error;
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Resets a node that has left the cluster with CLUSTER RESET SOFT, which deletes the data of a replica, and
+ * disconnects its clients. Source: redis-cli.c clusterManagerCommandDeleteNode.
+ */
+import { ConnectionLost, ReplyError, refusal } from '../client/command.ts';
+import type { NodeView } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import type { NodeRef } from '../plan/plan.ts';
+import type { Reset } from '../plan/steps/reset.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
+import type { StepContext } from '../runtime/context.ts';
+import { presenceOf } from '../runtime/temporary-settings.ts';
+import { askNode } from '../survey/survey.ts';
+
+/**
+ * Disconnects clients. A remaining cluster client would accept the node's slot map, which is empty now: ioredis then
+ * drops all its connections and fails pending commands. If CLIENT KILL is denied, the reset is still valid.
+ */
+const killCommands = ['normal', 'pubsub'].map((type) => ['CLIENT', 'KILL', 'TYPE', type]);
+
+export async function reset({ node }: Reset, context: StepContext): Promise<'done' | 'already'> {
+  const name = formatAddress(node.address);
+  const view = await viewOf(node, context);
+  if (view === undefined) {
+    const message = `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET SOFT on it.`;
+    context.emit({ type: 'note', severity: 'warning', message });
+    return 'already';
+  }
+  // Another node may use the address by now.
+  if (view.id !== node.id) return 'already';
+  const own = view.lines.find(({ id }) => id === node.id);
+  const alone = view.lines.length === 1 && own?.masterId === undefined && own?.slots.length === 0;
+  if (alone) return 'already';
+  if (view.keyCount > 0 && own?.masterId === undefined) {
+    throw new TribError(
+      'unsafe',
+      `${name} left the cluster but was not reset, because it is a master with ${view.keyCount} keys.`,
+      {
+        hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET SOFT on that node.',
+      },
+    );
+  }
+  // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
+  const command = ['CLUSTER', 'RESET', gossipsForgottenNodes(versionFrom(view)) ? 'HARD' : 'SOFT'];
+  const client = context.pool.at(node.address);
+  // Pipelined, so that no client gets a reply in between.
+  const [reply] = await client.pipeline([command, ...killCommands], { repeatable: true });
+  if (reply instanceof ReplyError) throw refusal(node.address, command, reply);
+  return 'done';
+}
+
+/** Undefined if the node does not answer. Throws a TribError if it refuses. */
+async function viewOf(node: NodeRef, context: StepContext): Promise<NodeView | undefined> {
+  if ((await presenceOf(node, context)) === 'gone') return undefined;
+  try {
+    return await askNode(context.pool, node.address);
+  } catch (error) {
+    if (error instanceof ConnectionLost) return undefined;
+    throw error;
+  }
+}

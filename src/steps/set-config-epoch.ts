@@ -1,0 +1,17 @@
+/** Gives a new node a unique config epoch, so that the claims of two masters never have the same rank. */
+import { ReplyError, refusal } from '../client/command.ts';
+import type { SetConfigEpoch } from '../plan/plan.ts';
+import { hasEpoch } from '../protocol/text/server-replies.ts';
+import type { StepContext } from '../runtime/context.ts';
+
+export async function setConfigEpoch(
+  step: SetConfigEpoch,
+  context: StepContext,
+): Promise<'done' | 'already'> {
+  const command = ['CLUSTER', 'SET-CONFIG-EPOCH', step.epoch];
+  const [reply] = await context.pool.at(step.node.address).pipeline([command]);
+  if (!(reply instanceof ReplyError)) return 'done';
+  // A node with an epoch or known nodes resolves collisions itself.
+  if (hasEpoch(reply.message)) return 'already';
+  throw refusal(step.node.address, command, reply);
+}

@@ -1,0 +1,33 @@
+/**
+ * Sets the node timeout of one node, both at runtime and in its configuration file, if it has one. A failed node is
+ * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
+ */
+import { ReplyError, refusal } from '../client/command.ts';
+import { TribError } from '../core/errors.ts';
+import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
+import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
+import type { StepContext } from '../runtime/context.ts';
+
+/** The reply of a node that has the timeout but no configuration file to save it. */
+export const notSaved = 'OK until the next restart: it has no configuration file';
+
+export async function setNodeTimeout(
+  { node: { address }, timeoutMs }: SetNodeTimeout,
+  { pool, emit }: StepContext,
+): Promise<'done'> {
+  const set = ['CONFIG', 'SET', 'cluster-node-timeout', timeoutMs];
+  const rewrite = ['CONFIG', 'REWRITE'];
+  try {
+    const client = pool.at(address);
+    await client.demand(set, { repeatable: true });
+    const [kept] = await client.pipeline([rewrite], { repeatable: true });
+    if (kept instanceof ReplyError && !hasNoConfigFile(kept.message)) {
+      throw refusal(address, rewrite, kept);
+    }
+    emit({ type: 'replied', node: address, ok: true, reply: kept instanceof ReplyError ? notSaved : 'OK' });
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    emit({ type: 'replied', node: address, ok: false, reply: error.message });
+  }
+  return 'done';
+}

@@ -1,0 +1,35 @@
+/**
+ * Finds the databases of a node. Valkey 9 can have several in a cluster (`cluster-databases`), but COUNTKEYSINSLOT,
+ * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
+ */
+import type { Command, Reply } from '../client/command.ts';
+import { type NodeClient, NoSuchDatabase } from '../client/node-client.ts';
+import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
+
+/** Command that lists databases with keys; `databasesIn` parses the reply. */
+export const keyspaceCommand: Command = ['INFO', 'keyspace'];
+
+export function databasesIn(reply: Reply | undefined): number[] {
+  return infoDatabases(parseInfo(String(reply ?? ''))).map(({ database }) => database);
+}
+
+/** Databases that hold keys, ascending. Throws a TribError. */
+export async function databasesOf(client: NodeClient): Promise<number[]> {
+  return databasesIn(await client.demand(keyspaceCommand, { repeatable: true }));
+}
+
+/** Those of the given databases that the node lacks. Throws a TribError if it does not answer. */
+export async function lackingDatabases(client: NodeClient, databases: readonly number[]): Promise<number[]> {
+  const lacks = await Promise.all(
+    databases.map(async (database) => {
+      try {
+        await client.in(database).connect();
+        return false;
+      } catch (error) {
+        if (error instanceof NoSuchDatabase) return true;
+        throw error;
+      }
+    }),
+  );
+  return databases.filter((_, index) => lacks[index]);
+}

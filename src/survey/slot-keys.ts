@@ -1,0 +1,60 @@
+/** Counts and lists the keys of slots on a node, in all its databases. */
+import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { databasesIn, databasesOf, keyspaceCommand } from './databases.ts';
+
+/**
+ * In the order of `slots`. `databases`: the databases to count; by default all that hold keys. Throws a TribError.
+ */
+export async function countKeys(
+  client: NodeClient,
+  slots: readonly number[],
+  databases?: readonly number[],
+): Promise<number[]> {
+  const asked = databases ?? (await databasesOf(client));
+  const counts = await Promise.all(
+    asked.map((database) => client.in(database).demandAll(slots.map(countKeysIn), { repeatable: true })),
+  );
+  return slots.map((_, index) => counts.reduce((sum, replies) => sum + Number(replies[index]), 0));
+}
+
+/** Counts the keys of the selected database only. */
+function countKeysIn(slot: number): Command {
+  return ['CLUSTER', 'COUNTKEYSINSLOT', slot];
+}
+
+/** Lists keys of the selected database only. */
+export function listKeys(slot: number, most: number): Command {
+  return ['CLUSTER', 'GETKEYSINSLOT', slot, most];
+}
+
+/** Extracts the keys from a reply. */
+export function keysIn(reply: Reply | undefined): Buffer[] {
+  return Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : [];
+}
+
+/**
+ * Commands that check whether slots are empty, to be pipelined with others: they count the keys in database 0 and
+ * list the databases with keys. `keysLeft` interprets the replies.
+ */
+export function emptinessCommands(slots: readonly number[]): Command[] {
+  return [...slots.map(countKeysIn), keyspaceCommand];
+}
+
+/** Number of keys left in each slot. Queries databases other than 0 if they hold keys. Throws a TribError. */
+export async function keysLeft(
+  client: NodeClient,
+  slots: readonly number[],
+  answers: readonly Reply[],
+): Promise<{ readonly counts: readonly number[]; readonly askedAgain: boolean }> {
+  const questions = emptinessCommands(slots);
+  for (const [index, question] of questions.entries()) {
+    const answer = answers[index];
+    if (answer instanceof ReplyError) throw refusal(client.address, question, answer);
+  }
+  const inFirst = slots.map((_, index) => Number(answers[index]));
+  const others = databasesIn(answers[slots.length]).filter((database) => database !== 0);
+  if (others.length === 0) return { counts: inFirst, askedAgain: false };
+  const inOthers = await countKeys(client, slots, others);
+  return { counts: inFirst.map((count, index) => count + (inOthers[index] ?? 0)), askedAgain: true };
+}

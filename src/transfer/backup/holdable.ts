@@ -1,0 +1,199 @@
+/**
+ * Checks before a restore whether the cluster can hold the keys of a file: their databases, types and modules.
+ * Reports the keys that it cannot hold with the reason.
+ */
+import { ReplyError } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import type { ClusterNode } from '../../cluster/topology.ts';
+import { ByteReader, BytesError } from '../../core/bytes.ts';
+import type { Clock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { escapeBytes } from '../../core/escape.ts';
+import { readModuleName } from '../../protocol/rdb/modules.ts';
+import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
+import { objectFor, UnsupportedType } from '../../protocol/rdb/older-formats.ts';
+import { payloadOf } from '../../protocol/rdb/raw-object.ts';
+import type { RdbKey } from '../../protocol/rdb/scanner.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { hasFunctions, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { commonPayloadVersion, formatsOf, type ServerFormat } from './formats.ts';
+
+interface Obstacle {
+  /** Follows "cannot be restored: ". */
+  readonly reason: string;
+  readonly hint: string;
+}
+
+/** Keys affected by an obstacle, with the names of the first ones. */
+interface Concerned {
+  readonly hint: string;
+  readonly names: string[];
+  keys: number;
+}
+
+type Master = Pick<ClusterNode, 'address' | 'slots'>;
+
+/** Length of a module type ID with its encoding version: 64 bits and a length byte. */
+const MODULE_ID_BYTES = 9;
+const maxNames = 20;
+
+export class Holdable {
+  readonly #pool: ClientPool;
+  readonly #clock: Clock;
+  readonly #masters: readonly Master[];
+  readonly #formats: readonly ServerFormat[];
+  readonly #payloadVersion: number;
+  readonly #found = new Map<string, Concerned>();
+  /** Results by database number or module type ID. */
+  readonly #asked = new Map<number | string, Promise<Obstacle | undefined>>();
+
+  private constructor(
+    pool: ClientPool,
+    clock: Clock,
+    masters: readonly Master[],
+    formats: readonly ServerFormat[],
+  ) {
+    this.#pool = pool;
+    this.#clock = clock;
+    this.#masters = masters;
+    this.#formats = formats;
+    this.#payloadVersion = commonPayloadVersion(formats);
+  }
+
+  /** Throws a TribError. */
+  static async in(masters: readonly Master[], pool: ClientPool, clock: Clock): Promise<Holdable> {
+    const addresses = masters.map(({ address }) => address);
+    return new Holdable(pool, clock, masters, await formatsOf(pool, addresses));
+  }
+
+  /** Returns a promise only if a node must be queried. This is rare, and there are many keys. */
+  check(key: RdbKey): Promise<void> | undefined {
+    const nowMs = this.#clock.nowMs();
+    if (key.expireAtMs !== -1 && key.expireAtMs <= nowMs) return undefined;
+    if (key.db === 0 && key.object.type !== MODULE_VALUE) {
+      this.#note(key, this.#obstacleOfType(key, nowMs));
+      return undefined;
+    }
+    return this.#ask(key, nowMs);
+  }
+
+  checkFunctions(functions: readonly string[]): void {
+    const older = this.#formats.find(({ payloadVersion }) => !hasFunctions(payloadVersion));
+    if (functions.length === 0 || older === undefined) return;
+    throw new TribError(
+      'unsafe',
+      `The backup has function libraries, which ${older.name} does not support.`,
+      {
+        hint: 'To restore without them, add --no-functions.',
+      },
+    );
+  }
+
+  /** Throws a TribError ("unsafe") that lists the obstacles. */
+  refuse(): void {
+    if (this.#found.size === 0) return;
+    const keys = [...this.#found.values()].reduce((sum, concerned) => sum + concerned.keys, 0);
+    const lines = [...this.#found].flatMap(([reason, concerned]) => [
+      `  ${reason}:`,
+      ...concerned.names.map((name) => `    - ${name}`),
+      ...(concerned.keys > concerned.names.length
+        ? [`    and ${concerned.keys - concerned.names.length} more`]
+        : []),
+    ]);
+    const hints = [...new Set(Array.from(this.#found.values(), ({ hint }) => hint))];
+    throw new TribError(
+      'unsafe',
+      [`This cluster cannot hold ${keys} of the keys. Nothing was changed.`, ...lines].join('\n'),
+      { hint: hints.join('\n') },
+    );
+  }
+
+  #note({ key }: RdbKey, obstacle: Obstacle | undefined): void {
+    if (obstacle === undefined) return;
+    const { reason, hint } = obstacle;
+    const concerned = this.#found.get(reason) ?? { hint, names: [], keys: 0 };
+    if (concerned.names.length < maxNames) concerned.names.push(escapeBytes(Buffer.from(key, 'latin1')));
+    concerned.keys++;
+    this.#found.set(reason, concerned);
+  }
+
+  #obstacleOfType({ object }: RdbKey, nowMs: number): Obstacle | undefined {
+    try {
+      objectFor(this.#payloadVersion, object, nowMs);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof BytesError)) throw error;
+      const oldest = this.#formats.find(({ payloadVersion }) => payloadVersion === this.#payloadVersion);
+      if (!(error instanceof UnsupportedType))
+        return { reason: `Malformed (${error.message})`, hint: 'Take another backup.' };
+      return {
+        reason: `${oldest?.name} does not support ${error.message}`,
+        hint: `Restore them into ${error.supportedBy}.`,
+      };
+    }
+  }
+
+  async #ask(key: RdbKey, nowMs: number): Promise<void> {
+    const { db, object } = key;
+    const ofDatabase = db === 0 ? undefined : await this.#once(db, () => this.#obstacleOfDatabase(db));
+    if (ofDatabase !== undefined) return this.#note(key, ofDatabase);
+    if (object.type !== MODULE_VALUE) return this.#note(key, this.#obstacleOfType(key, nowMs));
+    const id = object.body.latin1Slice(0, MODULE_ID_BYTES);
+    this.#note(key, await this.#once(id, () => this.#obstacleOfModule(key)));
+  }
+
+  #once(question: number | string, ask: () => Promise<Obstacle | undefined>): Promise<Obstacle | undefined> {
+    const asked = this.#asked.get(question) ?? ask();
+    this.#asked.set(question, asked);
+    return asked;
+  }
+
+  async #obstacleOfDatabase(db: number): Promise<Obstacle | undefined> {
+    for (const { address, name } of this.#formats) {
+      if ((await lackingDatabases(this.#pool.at(address), [db])).length === 0) continue;
+      return {
+        reason: `${name} does not have database ${db}`,
+        hint: 'To restore only database 0, add --only-db0. Otherwise restore to a Valkey 9 cluster with enough databases (cluster-databases).',
+      };
+    }
+    return undefined;
+  }
+
+  /**
+   * RESTORE decodes a value before it checks the time to live, and creates no key that has expired. So it shows
+   * whether the master has the module without changing anything. Servers before 7.0 may create such a key briefly;
+   * for them, only check whether they have any module.
+   */
+  async #obstacleOfModule({ object }: RdbKey): Promise<Obstacle | undefined> {
+    const type = readModuleName(new ByteReader(object.body));
+    const payload = payloadOf(object);
+    for (const { address, name, payloadVersion } of this.#formats) {
+      const key = keyIn(this.#masters.find((master) => master.address === address));
+      const command = hasFunctions(payloadVersion)
+        ? ['RESTORE', key, 1, payload, 'ABSTTL']
+        : ['MODULE', 'LIST'];
+      const [reply = null] = await this.#pool.at(address).pipeline([command], { repeatable: true });
+      const lacks =
+        reply instanceof ReplyError
+          ? isUnreadablePayload(reply.message)
+          : Array.isArray(reply) && reply.length === 0;
+      if (!lacks) continue;
+      return {
+        reason: `${name} does not have the type ${type}, which comes with a module`,
+        hint: 'Load the module into every master, or restore into a cluster that has it.',
+      };
+    }
+    return undefined;
+  }
+}
+
+/** An unused key in a slot of this master. */
+function keyIn(master: Master | undefined): string {
+  for (let number = 0; ; number++) {
+    const key = `trib:module-check:${number}`;
+    const slot = keySlot(key);
+    if (master === undefined || master.slots.some(({ first, last }) => first <= slot && slot <= last))
+      return key;
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Reports keys for which two nodes have different values, so that nothing was overwritten, and formats lists of keys
+ * for messages.
+ */
+import { TribError } from '../core/errors.ts';
+import { escapeBytes } from '../core/escape.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+
+/** Keys of one slot and database that exist on two nodes with different values or times to live. */
+export interface DifferingKeys {
+  readonly slot: number;
+  readonly database: number;
+  readonly keys: readonly Buffer[];
+  /** The node that serves clients comes first. */
+  readonly nodes: readonly [Address, Address];
+}
+
+export class KeysDiffer extends TribError {
+  readonly found: readonly DifferingKeys[];
+
+  constructor(message: string, found: readonly DifferingKeys[], hint: string) {
+    super('unsafe', message, { hint });
+    this.found = found;
+  }
+
+  /** Combines the errors of several steps. */
+  static together(errors: readonly KeysDiffer[]): KeysDiffer {
+    return new KeysDiffer(
+      errors.map(({ message }) => message).join('\n'),
+      errors.flatMap(({ found }) => found),
+      [...new Set(errors.map(({ hint }) => hint))].join('\n'),
+    );
+  }
+}
+
+/** Uses redis-cli's text. The keys exist on `source` and, with other values, on `target`. */
+export function differOnTwoNodes(
+  source: Address,
+  target: Address,
+  found: readonly DifferingKeys[],
+  hint: string,
+): KeysDiffer {
+  const names = keysOfSlots(found);
+  return new KeysDiffer(
+    [
+      `*** Found ${names.length} key(s) in both source node and target node having different values.`,
+      `    Source node: ${formatAddress(source)}`,
+      `    Target node: ${formatAddress(target)}`,
+      '    Keys(s):',
+      ...keyLines(names),
+    ].join('\n'),
+    found,
+    hint,
+  );
+}
+
+/** The name of each key with its slot, and with its database unless that is 0. */
+export function keysOfSlots(slots: readonly Omit<DifferingKeys, 'nodes'>[]): string[] {
+  return slots.flatMap(({ slot, database, keys }) => {
+    const place = database === 0 ? `slot ${slot}` : `slot ${slot}, database ${database}`;
+    return keys.map((key) => `${escapeBytes(key)} (${place})`);
+  });
+}
+
+const maxKeysShown = 50;
+
+/** One line per name, and one with the number of omitted names. */
+export function keyLines(names: readonly string[]): string[] {
+  const shown = names.slice(0, maxKeysShown).map((name) => `    - ${name}`);
+  const more = names.length - shown.length;
+  return more > 0 ? [...shown, `    and ${more} more`] : shown;
+}

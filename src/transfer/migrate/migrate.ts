@@ -1,0 +1,99 @@
+/**
+ * Builds the MIGRATE command, sets its reply timeout and interprets its reply. Source:
+ * https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
+ */
+
+import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
+import {
+  isAccessDenied,
+  isBusyKeyError,
+  isOutOfMemory,
+  isTemporaryError,
+} from '../../protocol/text/server-replies.ts';
+import { outOfMemory } from '../../runtime/guards/stops.ts';
+
+/** Target and options of a MIGRATE. */
+export interface MigrateWay {
+  /** Address of the target as seen from the source. */
+  readonly target: Address;
+  /** Credentials for the target. */
+  readonly credentials: Credentials | undefined;
+  /** Timeout for each read and write between source and target. */
+  readonly timeoutMs: number;
+  /** Database of the target, default 0. The source database is the one that its connection has selected. */
+  readonly database?: number;
+  /** Keep the keys on the source. */
+  readonly copy?: boolean;
+  /** Overwrite keys that the target already has. */
+  readonly replace: boolean;
+}
+
+export function migrateCommand(way: MigrateWay, keys: readonly Buffer[]): Command {
+  const { target, credentials, timeoutMs, database = 0, copy, replace } = way;
+  return [
+    ...['MIGRATE', target.host, target.port, '', database, timeoutMs],
+    ...(copy === true ? ['COPY'] : []),
+    ...(replace ? ['REPLACE'] : []),
+    ...authWords(credentials),
+    'KEYS',
+    ...keys,
+  ];
+}
+
+function authWords(credentials: Credentials | undefined): string[] {
+  if (credentials === undefined) return [];
+  const { username, password } = credentials;
+  // AUTH2 requires Redis 6.0.
+  return username === undefined || username === 'default'
+    ? ['AUTH', password]
+    : ['AUTH2', username, password];
+}
+
+/** MIGRATE connects and may retry once, each within its timeout, and other commands may be queued before it. */
+const replyPatienceFactor = 4;
+const replyPatienceMs = 15_000;
+
+/** Reply timeout for a MIGRATE with the given timeout. */
+export function replyTimeoutMs(timeoutMs: number): number {
+  return timeoutMs * replyPatienceFactor + replyPatienceMs;
+}
+
+/** "gone": the source no longer has any of the keys. "busy": the target already has some of them. */
+export type Verdict = 'moved' | 'gone' | 'busy';
+
+/** An error reply that is expected to be temporary. */
+export class TemporaryError extends Error {
+  override readonly name: string = 'TemporaryError';
+}
+
+/** Throws TemporaryError for temporary errors, a TribError for others. */
+export function judgeMigrate(reply: Reply, source: Address, target: Address): Verdict {
+  if (!(reply instanceof ReplyError)) return String(reply) === 'NOKEY' ? 'gone' : 'moved';
+  const text = reply.message;
+  if (isBusyKeyError(text)) return 'busy';
+  if (isTemporaryError(text)) throw new TemporaryError(text);
+  if (isAccessDenied(text)) {
+    throw new TribError('auth', `${formatAddress(target)} refused the keys sent by MIGRATE: ${text}`, {
+      hint: 'Source and target must accept the same user and password, and the user needs the permission to run RESTORE.',
+    });
+  }
+  if (isOutOfMemory(text)) throw outOfMemory(target, text);
+  throw refusal(source, ['MIGRATE'], reply);
+}
+
+/** Error for a temporary failure that has lasted too long. `target`: its address as seen from the source. */
+export function cannotSend(
+  source: Address,
+  target: Address,
+  { waitedMs }: { readonly waitedMs: number },
+  reason: string,
+  hint: string,
+): TribError {
+  const [from, to] = [source, target].map(formatAddress);
+  const waited = Math.round(waitedMs / 1000);
+  return new TribError('timeout', `${from} could not send keys to ${to} for ${waited} s: ${reason}`, {
+    hint,
+  });
+}

@@ -1,0 +1,229 @@
+/**
+ * Moves the keys of an open slot with MIGRATE until the source lists none. Retries after temporary errors, such as a
+ * target that loads data or a lost connection. If both nodes have a key, compares the copies and leaves different
+ * ones, unless the operator chose --replace. Source: https://redis.io/commands/migrate, cluster.c migrateCommand.
+ */
+import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { isTemporaryError } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
+import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
+import { compareCopies } from './compare-copies.ts';
+import type { SizeGuard } from './large-keys.ts';
+import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from './migrate.ts';
+import { Patience } from './patience.ts';
+import { Sender } from './sender.ts';
+
+/** The nodes between which keys move, and which of them serves the slot. */
+export interface DrainEnds {
+  readonly source: NodeClient;
+  /** Connection to the source for MIGRATE; may be the same. */
+  readonly stream: NodeClient;
+  readonly target: NodeClient;
+  /** Address of the target as seen from the source. */
+  readonly targetForSource: Address;
+  /** Aborted when nothing is to be retried. */
+  readonly lost?: AbortController;
+  /**
+   * True if the target owns the slot and serves clients. Then nothing is overwritten there; unwanted copies are
+   * deleted on the source, which imports the slot.
+   */
+  readonly targetServes?: boolean;
+}
+
+/** Keys of one slot and database that are sent together. */
+interface Batch {
+  readonly slot: number;
+  readonly database: number;
+  readonly keys: readonly Buffer[];
+}
+
+/** Keys of a slot that were listed when it was opened. */
+export interface OpenedKeys {
+  /** Databases of the source with keys of any slot. */
+  readonly databases: readonly number[];
+  /** Some of the slot's keys in database 0. */
+  readonly listed: Reply | undefined;
+}
+
+export class SlotDrainer {
+  readonly #ends: DrainEnds;
+  readonly #context: StepContext;
+  readonly #guard: SizeGuard;
+  readonly #sender: Sender;
+
+  constructor(ends: DrainEnds, guard: SizeGuard, context: StepContext) {
+    this.#ends = ends;
+    this.#guard = guard;
+    this.#context = context;
+    this.#sender = new Sender(guard, context);
+  }
+
+  /** Number of keys for the next MIGRATE. */
+  get batchKeys(): number {
+    const { batchKeys } = this.#sender;
+    return Math.min(batchKeys, this.#context.guards?.of(this.#ends.target.address).maxBatchKeys ?? batchKeys);
+  }
+
+  /** Command that lists keys of a slot for the next MIGRATE, plus `staying` keys that are listed again. */
+  listKeys(slot: number, staying = 0): Command {
+    return listKeys(slot, this.batchKeys + staying);
+  }
+
+  /**
+   * Moves every key of the slot in every database, and returns their number. Throws a StuckSlot if some keys must
+   * stay, after moving the others, or a TribError if a node refuses or does not answer.
+   */
+  async drain(slot: number, known?: OpenedKeys): Promise<number> {
+    const staying: StuckKey[] = [];
+    let moved = 0;
+    for (const database of known?.databases ?? (await this.#databases())) {
+      const listed = database === 0 ? known?.listed : undefined;
+      moved += await this.#drainDatabase(slot, database, listed, staying);
+    }
+    if (staying.length > 0) throw new StuckSlot(slot, staying);
+    return moved;
+  }
+
+  /** Databases of the source with keys. */
+  async #databases(): Promise<number[]> {
+    const patience = new Patience(this.#context.clock);
+    for (;;) {
+      try {
+        const [reply] = await this.#ends.source.pipeline([keyspaceCommand], { repeatable: true });
+        if (reply instanceof ReplyError) this.#judge(reply);
+        return databasesIn(reply);
+      } catch (error) {
+        await this.#pauseFor(error, patience);
+      }
+    }
+  }
+
+  /** Adds to `stuck`; returns the number of moved keys. */
+  async #drainDatabase(
+    slot: number,
+    database: number,
+    listed: Reply | undefined,
+    stuck: StuckKey[],
+  ): Promise<number> {
+    const { moveOptions, pace, signal } = this.#context;
+    const replace = moveOptions.replace && this.#ends.targetServes !== true;
+    /** Keys that stay, by key as latin1. */
+    const staying = new Map<string, StuckKey>();
+    let keys: readonly Buffer[] | undefined = listed === undefined ? undefined : this.#keysOf(listed);
+    let moved = 0;
+    const patience = new Patience(this.#context.clock);
+    for (;;) {
+      try {
+        keys ??= await this.#list(slot, database, staying.size);
+        if (staying.size > 0) keys = keys.filter((key) => !staying.has(key.latin1Slice()));
+        if (keys.length === 0) break;
+        const { now, stays } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
+        if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
+        keys = undefined;
+        if (now.length === 0) continue;
+        const batch: Batch = { slot, database, keys: now };
+        // After an interruption, open slots are finished without a rate limit.
+        if (await pace?.pass(now.length, signal)) patience.renew();
+        // Listing the remaining keys in the same pipeline saves a round trip.
+        const [reply = null, next = null] = await this.#send(batch, replace, [
+          this.listKeys(slot, staying.size),
+        ]);
+        const verdict = this.#judge(reply);
+        const differing = verdict === 'busy' ? await this.#settleCopies(batch) : [];
+        for (const key of differing) staying.set(key.latin1Slice(), { key, database, why: 'differs' });
+        const gone = now.length - differing.length;
+        if (verdict !== 'gone' && gone > 0) {
+          moved += gone;
+          this.#context.emit({ type: 'keys-moved', slot, keys: gone });
+        }
+        patience.renew();
+        keys = verdict === 'busy' ? undefined : this.#keysOf(next);
+      } catch (error) {
+        // Keys that arrived are no longer listed; those on both nodes are found by the next attempt.
+        keys = undefined;
+        await this.#pauseFor(error, patience);
+      }
+    }
+    stuck.push(...staying.values());
+    return moved;
+  }
+
+  async #list(slot: number, database: number, staying: number): Promise<readonly Buffer[]> {
+    const question = this.listKeys(slot, staying);
+    const [reply = null] = await this.#ends.stream.in(database).pipeline([question], { repeatable: true });
+    return this.#keysOf(reply);
+  }
+
+  #send({ database, keys }: Batch, replace: boolean, next: readonly Command[] = []): Promise<Reply[]> {
+    const { stream, target, targetForSource, lost } = this.#ends;
+    const credentials = target.acceptedCredentials;
+    const way = { target: targetForSource, credentials, database, replace };
+    return this.#sender.send({ source: stream.in(database), target, lost }, way, keys, next);
+  }
+
+  /** Throws TemporaryError for temporary errors, a TribError for others. */
+  #judge(reply: Reply): Verdict {
+    return judgeMigrate(reply, this.#ends.source.address, this.#ends.target.address);
+  }
+
+  /**
+   * Handles keys that the target already has, from an earlier attempt or from a client. Returns those that differ,
+   * which stay.
+   */
+  async #settleCopies(batch: Batch): Promise<readonly Buffer[]> {
+    const { source, target, targetServes = false } = this.#ends;
+    const ends = { source: source.in(batch.database), target: target.in(batch.database) };
+    const compared = await compareCopies({ ...ends, sourceImports: targetServes }, batch.keys);
+    const { equal, missing } = compared;
+    // Where the target serves, --replace keeps its values.
+    const keepsTarget = targetServes && this.#context.moveOptions.replace;
+    const differing = keepsTarget ? [] : compared.differing;
+    if (targetServes)
+      await deleteImported(ends.source, keepsTarget ? [...equal, ...compared.differing] : equal);
+    else await this.#sendAgain({ ...batch, keys: equal }, true);
+    await this.#sendAgain({ ...batch, keys: missing }, false);
+    return differing;
+  }
+
+  async #sendAgain(batch: Batch, replace: boolean): Promise<void> {
+    if (batch.keys.length === 0) return;
+    const [reply = null] = await this.#send(batch, replace);
+    // Busy again only if a client writes there at present; then the next round compares again.
+    if (this.#judge(reply) === 'busy') throw new TemporaryError(messageOf(reply));
+  }
+
+  #keysOf(reply: Reply): Buffer[] {
+    if (reply instanceof ReplyError) this.#judge(reply);
+    return keysIn(reply);
+  }
+
+  async #pauseFor(error: unknown, patience: Patience): Promise<void> {
+    const { source, targetForSource, lost, targetServes } = this.#ends;
+    if (!isTemporary(error) || lost?.signal.aborted === true) throw error;
+    if (patience.isOver()) {
+      if (!(error instanceof TemporaryError)) throw error;
+      const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
+      const hint = `Check whether it can reach ${formatAddress(targetForSource)}. ${state}`;
+      throw cannotSend(source.address, targetForSource, patience, error.message, hint);
+    }
+    this.#context.emit({ type: 'retrying', node: source.address, reason: error.message });
+    await patience.pause();
+  }
+}
+
+/** Includes refusals that end by themselves: after the last slot is assigned, nodes still reply CLUSTERDOWN. */
+function isTemporary(error: unknown): error is Error {
+  if (error instanceof TemporaryError || error instanceof ConnectionLost) return true;
+  return error instanceof TribError && isTemporaryError(error.message);
+}
+
+/** Deletes keys of a slot that the node imports. */
+async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
+  const commands = keys.flatMap((key): Command[] => [['ASKING'], ['DEL', key]]);
+  if (commands.length > 0) await node.demandAll(commands, { repeatable: true });
+}

@@ -1,0 +1,100 @@
+/** Builds CLUSTER SETSLOT commands, and sends them so that all take effect. Callers determine their order. */
+import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { TribError } from '../core/errors.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
+import { isNotMasterError, isNotReplicated, replicatesSetSlot } from '../protocol/text/server-replies.ts';
+
+type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
+
+/** Commands that set the state of slots. */
+export function setSlots(slots: readonly number[], state: State, nodeId: string): Command[] {
+  return slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, state, nodeId]);
+}
+
+/** Commands that close slots. */
+export function setStable(slots: readonly number[]): Command[] {
+  return slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, 'STABLE']);
+}
+
+/** Sends repeatable commands that must all succeed. Throws a TribError ("unsafe" if the node is a replica). */
+export async function demandAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
+  refuseAny(client, commands, await sendUntilReplicated(client, commands));
+}
+
+/** Executes the commands in one transaction. Throws like demandAll. */
+export async function demandAtOnce(client: NodeClient, commands: readonly Command[]): Promise<void> {
+  const sent: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
+  const replies = await client.pipeline(sent, { repeatable: true });
+  refuseAny(client, sent, replies);
+  const results = replies.at(-1);
+  if (!Array.isArray(results))
+    throw new TribError('failed', `${formatAddress(client.address)} did not execute a transaction.`);
+  refuseAny(client, commands, results);
+}
+
+/** How often to retry a SETSLOT that no replica of a Valkey 8 or newer server acknowledged within two seconds. */
+const maxTries = 4;
+
+/** Sends repeatable, independent commands: those before a refused one take effect. */
+export async function sendUntilReplicated(
+  client: NodeClient,
+  commands: readonly Command[],
+): Promise<Reply[]> {
+  for (let tries = 1; ; tries++) {
+    const replies = await client.pipeline(commands, { repeatable: true });
+    if (tries === maxTries || !replies.some(lacksReplicas)) return replies;
+  }
+}
+
+/** Maximum number of connections for SETSLOT to a server that waits for its replicas. */
+const maxLanes = 32;
+
+/**
+ * Like sendUntilReplicated, for SETSLOT commands in any order. Valkey 8 and newer replies to each after its replicas
+ * have it: on a single connection each would take a round trip to the replicas.
+ */
+export async function sendSetSlots(
+  client: NodeClient,
+  server: InfoFields,
+  commands: readonly Command[],
+): Promise<Reply[]> {
+  if (!replicatesSetSlot(server)) return sendUntilReplicated(client, commands);
+  const each = Math.ceil(commands.length / maxLanes);
+  const replies: Promise<Reply[]>[] = [];
+  for (let at = 0; at < commands.length; at += each)
+    replies.push(sendUntilReplicated(client.lane(at / each), commands.slice(at, at + each)));
+  return (await Promise.all(replies)).flat();
+}
+
+export function lacksReplicas(reply: Reply): boolean {
+  return reply instanceof ReplyError && isNotReplicated(reply.message);
+}
+
+/** Throws a TribError for the first refused command: "unsafe" if the node is no longer a master. */
+export function refuseAny(client: NodeClient, commands: readonly Command[], replies: readonly Reply[]): void {
+  for (let index = 0; index < commands.length; index++) {
+    const reply = replies[index];
+    if (!(reply instanceof ReplyError)) continue;
+    if (isNotMasterError(reply.message)) {
+      throw new TribError('unsafe', `${formatAddress(client.address)} is no longer a master.`, {
+        hint: 'It failed over while slots were moving. See trib check, then make a new plan.',
+      });
+    }
+    if (lacksReplicas(reply)) throw new SetSlotNotReplicated(client);
+    throw refusal(client.address, commands[index] as Command, reply);
+  }
+}
+
+export class SetSlotNotReplicated extends TribError {
+  constructor({ address }: NodeClient) {
+    super(
+      'failed',
+      `${formatAddress(address)} refused CLUSTER SETSLOT, because a replica does not acknowledge it (NOREPLICAS).`,
+      {
+        hint: 'This server changes slots only together with its replicas. Continue when that replica is in sync, or stop it.',
+      },
+    );
+  }
+}

@@ -1,0 +1,87 @@
+import { expect, it } from 'vitest';
+import { startTraffic } from '../../helpers/clients/traffic.ts';
+import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { describeOn, needs, type TestEngine, titleOf } from '../../helpers/servers/engines.ts';
+import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
+
+// Follows docs/upgrades.md: replicas are replaced first, since an older replica cannot replicate a newer master.
+const seed = 20_261_219;
+const keyCount = 5000;
+
+interface Member {
+  readonly address: string;
+  readonly role: string;
+}
+
+async function membersOf(address: string): Promise<Member[]> {
+  const { stdout } = await trib(['nodes', address, '--json']);
+  const { nodes } = JSON.parse(stdout) as { nodes: { host: string; port: number; role: string }[] };
+  return nodes.map(({ host, port, role }) => ({ address: `${host}:${port}`, role }));
+}
+
+/** Replaces each member by a node of the new version. Returns the address of one of them. */
+async function upgrade(member: string, fresh: readonly string[]): Promise<string> {
+  const waiting = [...fresh];
+  let seedAddress = member;
+  for (const role of ['replica', 'master']) {
+    const old = (await membersOf(seedAddress)).filter(
+      (each) => each.role === role && !fresh.includes(each.address),
+    );
+    for (const { address } of old) {
+      const replacement = waiting.shift() ?? '';
+      const replaced = await trib(['replace-node', seedAddress, address, replacement, '--yes']);
+      expect([address, replaced.code, replaced.stderr]).toEqual([address, 0, '']);
+      seedAddress = replacement;
+    }
+  }
+  return seedAddress;
+}
+
+const ways: readonly (readonly TestEngine[])[] = [
+  ['redis-server', 'valkey-8', 'valkey-9'],
+  ['redis-server', 'redis-8'],
+  ['redis-6.2', 'redis-7.2', 'redis-7.4', 'redis-8.8'],
+  ['redis-server', 'bundled', 'redis-8', 'bundled'],
+  ['valkey-8', 'bundled', 'valkey-9', 'bundled'],
+];
+
+for (const [from, ...steps] of ways) {
+  if (from === undefined) continue;
+  describeOn([from], () => {
+    it(
+      `A cluster is upgraded to ${steps.map(titleOf).join(', then ')} while clients write`,
+      needs(...steps),
+      async () => {
+        const running: Servers[] = [];
+        try {
+          const old = await startServers(Array(6).fill(from));
+          running.push(old);
+          const made = await trib(['create', ...old.addresses, '--replicas', '1', '--yes', '--wait']);
+          expect([made.code, made.stderr]).toEqual([0, '']);
+          const port = old.nodes[0]?.port ?? 0;
+          const dataset = makeDataset(keyCount, seed, Date.now());
+          await loadDataset(port, dataset);
+          const traffic = startTraffic(port);
+          await until(() => traffic.writes > 200, 'traffic');
+          let member = old.addresses[0] ?? '';
+          for (const server of steps) {
+            const fresh = await startServers(Array(6).fill(server));
+            running.push(fresh);
+            member = await upgrade(member, fresh.addresses);
+            expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(
+              [...fresh.addresses].sort(),
+            );
+          }
+          await expectUndisturbed(traffic);
+          const newPort = Number(member.split(':')[1]);
+          await expectNothingLost(newPort, dataset);
+          await expectNoErrors(newPort);
+        } finally {
+          await Promise.all(running.map((servers) => servers.stop()));
+        }
+      },
+    );
+  });
+}

@@ -1,0 +1,75 @@
+/**
+ * Repeats tests on several engines: the bundled node, the redis-server on the PATH, and the servers of
+ * scripts/install-servers.sh.
+ */
+import { join, resolve } from 'node:path';
+import { describe } from 'vitest';
+import { needs } from '../../tiers/needs.ts';
+import {
+  knownServers,
+  type RealServer,
+  selectedEngines,
+  type TestEngine,
+  titleOf,
+} from '../../tiers/servers.ts';
+
+export { knownServers, needs, type RealServer, type TestEngine, titleOf };
+
+const folder = process.env['TRIB_SERVERS'] ?? resolve(import.meta.dirname, '../../../.servers');
+const defaultServers: readonly RealServer[] = ['redis-server', 'redis-8.8', 'valkey-9'];
+
+/** The servers for a test that holds on any: those of TRIB_ENGINES, or else the default ones and `different`. */
+export function serversAnd(...different: readonly RealServer[]): readonly RealServer[] {
+  const wanted = selectedEngines ?? [...defaultServers, ...different];
+  return knownServers.filter((server) => wanted.includes(server));
+}
+
+export const allServers = serversAnd();
+export const allEngines: readonly TestEngine[] = ['bundled', ...allServers];
+
+/** Returns the path of a server's program, or its name on the PATH. */
+export function programOf(server: RealServer): string {
+  if (server === 'redis-server') return server;
+  return join(folder, server, 'bin', server.startsWith('valkey') ? 'valkey-server' : 'redis-server');
+}
+
+/** Options for `startCluster` of trib/testing: bundled nodes run in this process, real servers in their own. */
+export function on(engine: TestEngine): { readonly engine?: string } {
+  return engine === 'bundled' ? {} : { engine: programOf(engine) };
+}
+
+/** The engines that have vector sets, and those whose hash fields can expire. */
+export const withVectorSets: readonly TestEngine[] = ['bundled', 'redis-8', 'redis-8.6', 'redis-8.8'];
+export const withFieldExpiry: readonly TestEngine[] = [...withVectorSets, 'redis-7.4', 'valkey-9'];
+
+/** True for Redis 6.0 and 6.2. */
+export function isRedis6(engine: string): boolean {
+  return engine.startsWith('redis-6');
+}
+
+/** Returns the directives that allow DEBUG. Redis 6 has none and always allows it. */
+export function allowDebug(engine: TestEngine | 'bundled-process'): readonly string[] {
+  return isRedis6(engine) ? [] : ['--enable-debug-command', 'yes'];
+}
+
+/** Defines the tests for each engine: in `npm test` for bundled nodes, in `npm run test:servers` for the others. */
+export function describeOn<Engine extends TestEngine>(
+  engines: readonly Engine[],
+  tests: (engine: Engine) => void,
+): void {
+  for (const engine of engines) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
+}
+
+/** Options for clusters that behave like Redis 7.0. */
+export type Redis7 =
+  | { readonly engine: 'redis-server' }
+  | { readonly engine: 'bundled'; readonly version: 'redis-7.0' };
+
+/** Defines the tests for Redis 7.0, and for bundled nodes limited to that release: slots move with MIGRATE on both. */
+export function describeOnRedis7(title: string, tests: (redis7: Redis7) => void): void {
+  describe(title, () => {
+    describeOn(['bundled', 'redis-server'], (engine) =>
+      tests(engine === 'bundled' ? { engine, version: 'redis-7.0' } : { engine }),
+    );
+  });
+}

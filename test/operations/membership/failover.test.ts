@@ -1,0 +1,125 @@
+import { afterEach, expect, it } from 'vitest';
+import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+let live: LiveCluster;
+afterEach(() => live?.stop());
+
+async function replicaOf(index: number): Promise<number> {
+  const [replica] = replicasOf(await live.topology(1), live.idOf(index));
+  return live.ports.indexOf(replica?.address.port ?? 0);
+}
+
+async function failing(index: number, by: number): Promise<boolean> {
+  const lines = String(await live.call(by, 'CLUSTER', 'NODES')).split('\n');
+  return lines.some((line) => line.startsWith(live.idOf(index)) && /\bfail\b(?!\?)/.test(line));
+}
+
+describeOnRedis7('trib failover', (redis7) => {
+  it('returns when all nodes agree on the new master and the old one replicates from it, without losing a write', async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
+    const [seed = ''] = live.addresses;
+    const replica = await replicaOf(0);
+    const done = await trib(['failover', seed, live.addresses[replica] ?? '']);
+    expect([done.code, done.stderr]).toEqual([0, '']);
+    expect(done.stdout).toContain('[OK] The replica is now the master.');
+    for (const index of [0, 1, 2, 3, 4, 5]) {
+      const lines = String(await live.call(index, 'CLUSTER', 'NODES')).split('\n');
+      const lineOf = (at: number): string => lines.find((line) => line.startsWith(live.idOf(at))) ?? '';
+      expect([lineOf(replica), lineOf(0)]).toEqual([
+        expect.stringMatching(/master - .* 0-5460$/),
+        expect.stringContaining(`slave ${live.idOf(replica)}`),
+      ]);
+    }
+    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
+      const before = await live.fingerprint(1, 2);
+      const refused = await trib(['failover', ...words]);
+      expect(await live.fingerprint(1, 2)).toBe(before);
+      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
+    };
+    expect(await refusal(seed, live.idOf(1))).toEqual([
+      2,
+      '127.0.0.1:7002 is a master; name the replica to promote.',
+    ]);
+    expect(await refusal(seed, 'ffff')).toEqual([2, 'No node of the cluster matches "ffff".']);
+    expect(await refusal(seed)).toEqual([2, 'Missing REPLICA, the replica to promote.']);
+    expect(await refusal(seed, live.idOf(0), '--force', '--takeover')).toEqual([2, expect.any(String)]);
+    expect(await refusal('127.0.0.1:1', live.idOf(0))).toEqual([
+      3,
+      expect.stringContaining('Cannot connect'),
+    ]);
+    expect((await refusal(seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
+  });
+
+  it('--takeover works without a majority, and the error of --force explains why it cannot', async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      nodeTimeoutMs: 500,
+      // Prevent automatic failovers.
+      directives: [['cluster-replica-no-failover', 'yes']],
+    });
+    const [one, two] = [await replicaOf(0), await replicaOf(2)];
+    const seed = live.addresses[1] ?? '';
+    await Promise.all([live.kill(0), live.kill(2)]);
+    await until(
+      async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:fail') === true,
+      'the end',
+    );
+    const manual = await trib(['failover', seed, live.idOf(one)]);
+    expect([manual.code, manual.stderr]).toEqual([5, expect.stringContaining('--takeover')]);
+    const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
+    expect([forced.code, forced.stderr]).toEqual([6, expect.stringContaining('which is no majority')]);
+    for (const replica of [one, two]) {
+      const taken = await trib(['failover', seed, live.idOf(replica), '--takeover']);
+      expect([taken.code, taken.stderr]).toEqual([0, '']);
+    }
+    const topology = await live.topology(1);
+    expect([one, two].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([5461, 5461]);
+    await until(
+      async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:ok') === true,
+      'service',
+    );
+    // The dead node can be removed now.
+    const removed = await trib(['del-node', seed, live.idOf(0), '--yes']);
+    expect([removed.code, removed.stderr]).toEqual([0, '']);
+    expect(removed.stdout).toContain('is unreachable. When it returns');
+  });
+
+  it('--force promotes the replica of a dead master', async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      nodeTimeoutMs: 500,
+      directives: [['cluster-replica-no-failover', 'yes']],
+    });
+    const replica = await replicaOf(0);
+    await live.kill(0);
+    await until(() => failing(0, 1), 'the master to count as failed');
+    const forced = await trib(['failover', live.addresses[1] ?? '', live.idOf(replica), '--force']);
+    expect([forced.code, forced.stderr]).toEqual([0, '']);
+    expect(nodeById(await live.topology(1), live.idOf(replica))?.slotCount).toBe(5461);
+  });
+});
+
+/** The tests above run on Redis 7.0. */
+describeOn(allEngines, (engine) => {
+  it('trib failover promotes a replica', async () => {
+    live = await startCluster(3, { spares: 1, engine });
+    const seed = live.addresses[1] ?? '';
+    const follow = ['add-node', live.addresses[3] ?? '', seed, '--replica', '--master-id', live.idOf(0)];
+    expect((await trib(follow)).code).toBe(0);
+    expect((await trib(['wait', seed, '--for', 'replicas'])).code).toBe(0);
+    const held = nodeById(await live.topology(1), live.idOf(0))?.slotCount;
+    const done = await trib(['failover', seed, live.idOf(3)]);
+    const slots = nodeById(await live.topology(1), live.idOf(3))?.slotCount;
+    expect([done.code, done.stderr, slots]).toEqual([0, '', held]);
+  });
+});

@@ -1,0 +1,157 @@
+import { afterEach, expect, it } from 'vitest';
+import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { startTraffic } from '../../helpers/clients/traffic.ts';
+import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+let live: LiveCluster;
+afterEach(() => live?.stop());
+
+describeOnRedis7('trib replace-node and drain', (redis7) => {
+  it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      spares: 2,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
+    const seed = live.addresses[1] ?? '';
+    const dataset = makeDataset(3000, 20_261_123, Date.now());
+    await loadDataset(live.ports[1] ?? 0, dataset);
+    const [follower] = replicasOf(await live.topology(1), live.idOf(0));
+    const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
+    await until(() => traffic.writes > 100, 'traffic');
+    const words = ['replace-node', seed, live.addresses[0] ?? '', live.addresses[6] ?? ''];
+    const replaced = await trib([...words, '--yes', '--json']);
+    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+    expect(JSON.parse(replaced.stdout)).toMatchObject({
+      ok: true,
+      operation: 'replace-node',
+      outcome: 'done',
+    });
+    await until(() => traffic.writes > 500, 'more traffic');
+    await expectUndisturbed(traffic);
+    await expectNothingLost(live.ports[1] ?? 0, dataset);
+    const topology = await live.topology(1);
+    expect(topology.nodes).toHaveLength(6);
+    expect(nodeById(topology, live.idOf(6))?.slotCount).toBe(5461);
+    expect(nodeById(topology, follower?.id ?? '')?.masterId).toBe(live.idOf(6));
+    expect(await live.linesOf(0)).toHaveLength(1);
+
+    // Replace a replica too, and compare the output.
+    const index = [0, 1, 2, 3, 4, 5, 6, 7].find((at) => live.idOf(at) === follower?.id) ?? -1;
+    const again = ['replace-node', seed, live.idOf(index), live.addresses[7] ?? '', '--yes'];
+    const second = await trib(again);
+    expect([second.code, second.stderr]).toEqual([0, '']);
+    expect(second.stdout).toContain('[OK] The node was replaced.');
+    const now = await live.topology(1);
+    expect([nodeById(now, live.idOf(7))?.masterId, nodeById(now, live.idOf(index))]).toEqual([
+      live.idOf(6),
+      undefined,
+    ]);
+  });
+
+  it('refuses a used new node, an unknown or unreachable old one, and missing arguments', async () => {
+    live = await startCluster(3, {
+      ...redis7,
+      spares: 1,
+      directives: [['cluster-require-full-coverage', 'no']],
+    });
+    const [seed = '', , , spare = ''] = live.addresses;
+    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
+      const before = await live.fingerprint(0, 1, 3);
+      const refused = await trib(['replace-node', ...words, '--yes']);
+      expect(await live.fingerprint(0, 1, 3)).toBe(before);
+      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
+    };
+    expect(await refusal(seed, live.idOf(0))).toEqual([2, 'Expected OLD_NODE and NEW_HOST:PORT.']);
+    expect(await refusal(seed, 'ffff', spare)).toEqual([2, 'No node of the cluster matches "ffff".']);
+    expect(await refusal(seed, live.idOf(0), '127.0.0.1:1')).toEqual([
+      3,
+      expect.stringContaining('Cannot connect'),
+    ]);
+    expect(await refusal(seed, live.idOf(0), 'nonsense')).toEqual([
+      2,
+      expect.stringContaining('is not an address'),
+    ]);
+    expect(await refusal(seed, live.idOf(0), live.addresses[1] ?? '')).toEqual([
+      5,
+      '[ERR] Node 127.0.0.1:7002 is already in this cluster.',
+    ]);
+    await live.call(3, 'CLUSTER', 'ADDSLOTS', 9);
+    expect(await refusal(seed, live.idOf(0), spare)).toEqual([
+      5,
+      '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slots.',
+    ]);
+    await live.call(3, 'CLUSTER', 'DELSLOTS', 9);
+    await live.kill(2);
+    const refused = await trib(['replace-node', seed, live.idOf(2), spare, '--yes']);
+    expect([refused.code, refused.stderr]).toEqual([5, expect.stringMatching(/--takeover|fix your cluster/)]);
+  });
+
+  it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
+    live = await startCluster(8, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
+    const [seed = ''] = live.addresses;
+    const moved = ['reshard', seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', '1000', '--yes'];
+    expect((await trib(moved)).code).toBe(0);
+    const drained = await trib(['drain', seed, live.idOf(3)], { input: 'yes\n' });
+    expect([drained.code, drained.stderr]).toEqual([0, '']);
+    const text = live.normalise(drained.stdout);
+    expect(text).toContain('>>> Set cluster-allow-replica-migration of 127.0.0.1:7004 to no temporarily');
+    expect(text).toMatch(
+      /\[NOTE\] 127.0.0.1:700\d became a replica of 127.0.0.1:700\d, which took the last slot of its master/,
+    );
+    expect(text).toContain('[OK] The master has no slots left.');
+    const topology = await live.topology();
+    // Before: 3096, 5096 and 4096 slots.
+    expect([0, 1, 2, 3].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
+      5462, 5461, 5461, 0,
+    ]);
+    expect(nodeById(topology, live.idOf(3))?.role).toBe('master');
+    expect(String(await live.call(3, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
+    // A second drain has nothing to do.
+    expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
+    const replica = await trib(['drain', seed, live.idOf(4), '--yes']);
+    expect([replica.code, replica.stderr]).toEqual([
+      2,
+      expect.stringContaining('is a replica; only masters have slots'),
+    ]);
+  });
+
+  it('drain reports a drained master that became a replica', async () => {
+    live = await startCluster(4, redis7);
+    await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
+    const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
+    expect([drained.code, drained.stderr]).toEqual([0, '']);
+    expect(live.normalise(drained.stdout)).toMatch(
+      /\[NOTE\] 127.0.0.1:7004 became a replica of 127.0.0.1:700\d, which took the last slot of the node/,
+    );
+  });
+});
+
+/** The tests above run on Redis 7.0. */
+describeOn(allEngines, (engine) => {
+  it('trib replace-node replaces a master under traffic without losing a write', async () => {
+    live = await startCluster(3, { spares: 1, engine });
+    const [, seed = '', , spare = ''] = live.addresses;
+    const dataset = makeDataset(500, 20_261_124, Date.now());
+    await loadDataset(live.ports[1] ?? 0, dataset);
+    const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
+    await until(() => traffic.writes > 100, 'traffic');
+    const replaced = await trib(['replace-node', seed, live.idOf(0), spare, '--yes']);
+    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+    await expectUndisturbed(traffic);
+    await expectNothingLost(live.ports[1] ?? 0, dataset);
+    const topology = await live.topology(1);
+    expect([topology.nodes.length, nodeById(topology, live.idOf(3))?.slotCount]).toEqual([3, 5461]);
+    expect(await live.linesOf(0)).toHaveLength(1);
+  });
+});

@@ -1,0 +1,35 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type SentinelGroup, startSentinel } from '../../../src/testing/index.ts';
+import { trib } from '../../helpers/programs/run.ts';
+
+describe('bundled Sentinels', () => {
+  let group: SentinelGroup;
+  beforeAll(async () => {
+    group = await startSentinel();
+    // A busy machine must not cause a failover.
+    for (const sentinel of group.sentinels)
+      await sentinel.call('SENTINEL', 'SET', group.name, 'down-after-milliseconds', 10_000);
+  });
+  afterAll(() => group?.stop());
+
+  async function outputOf(command: string, ...words: string[]): Promise<string> {
+    const { code, stdout, stderr } = await trib([command, group.sentinels[0]?.address ?? '', ...words]);
+    expect([code, stderr], stdout).toEqual([0, '']);
+    return stdout;
+  }
+
+  it('trib wait, check, nodes and watch find the group', async () => {
+    expect(await outputOf('wait')).toContain('ready');
+    expect(await outputOf('check')).toContain(`mymaster: ${group.master.address}, 1 replica, 3 Sentinels`);
+    expect(JSON.parse(await outputOf('nodes', '--json')).nodes).toHaveLength(5);
+    expect(await outputOf('watch', '--once')).toContain('sentinels  3 of 3 answer');
+  });
+
+  it('trib failover promotes the replica, with the key that trib call wrote', async () => {
+    const [replica] = group.replicas;
+    await outputOf('call', '--masters', 'set', 'key', 'value');
+    await outputOf('failover');
+    expect(group.master.address).toBe(replica?.address);
+    expect(await group.master.call('GET', 'key')).toBe('value');
+  });
+});

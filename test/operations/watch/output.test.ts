@@ -1,0 +1,126 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { watchUntil } from '../../helpers/programs/watch-lines.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+const password = 'open-sesame';
+
+describe('trib watch without a terminal', () => {
+  let live: LiveCluster;
+  let first: string;
+  beforeAll(async () => {
+    live = await startCluster(6, { replicas: 1, engine: 'bundled', password });
+    first = live.addresses[0] ?? '';
+  });
+  afterAll(() => live?.stop());
+  const env = { REDISCLI_AUTH: password };
+
+  it('prints the view once', async () => {
+    for (const words of [[], ['--once']]) {
+      const { code, stdout, stderr } = await trib(['watch', first, ...words], { env });
+      expect([code, stderr]).toEqual([0, '']);
+      expect(stdout).toMatch(/^ok {2}6 nodes {2}3 masters {2}0 keys/);
+      expect(stdout.match(/ {2}(?:master|replica) .* ok$/gm)).toHaveLength(6);
+      expect(stdout).not.toContain('q: quit');
+    }
+  });
+
+  it('--json prints one line for each interval, with the documented fields', async () => {
+    process.env['REDISCLI_AUTH'] = env.REDISCLI_AUTH;
+    try {
+      const { code, lines } = await watchUntil(
+        [first, '--json', '--interval', '0.5'],
+        ({ length }) => length === 3,
+      );
+      expect(code).toBe(143);
+      const states = lines.map((line) => JSON.parse(line));
+      expect(Object.keys(states[0])).toEqual([
+        'v',
+        'at',
+        'nodes',
+        'jobs',
+        'moves',
+        'hotSlots',
+        'findings',
+        'events',
+      ]);
+      expect(Object.keys(states[0].nodes[0])).toEqual([
+        ...[
+          'id',
+          'host',
+          'port',
+          'role',
+          'masterId',
+          'slots',
+          'slotCount',
+          'keys',
+          'memoryBytes',
+          'maxMemoryBytes',
+        ],
+        ...['opsPerSecond', 'lagBytes', 'link', 'reachable', 'failing'],
+      ]);
+      const times = states.map(({ at }) => Date.parse(at));
+      expect(new Set(times).size).toBe(3);
+    } finally {
+      delete process.env['REDISCLI_AUTH'];
+    }
+  });
+
+  it('exits with the same codes as other commands', async () => {
+    expect((await trib(['watch', first])).code).toBe(4);
+    expect((await trib(['watch'])).code).toBe(2);
+    expect((await trib(['watch', first, '--interval', '0'])).code).toBe(2);
+  });
+
+  it('--events prints failovers', async () => {
+    process.env['REDISCLI_AUTH'] = env.REDISCLI_AUTH;
+    try {
+      expect((await trib(['wait', first, '--for', 'ok,converged,replicas'])).code).toBe(0);
+      const watching = watchUntil([first, '--events'], (lines) =>
+        lines.some((line) => line.includes('promoted')),
+      );
+      await untilWatched(live.ports[0] ?? 0);
+      await live.kill(0);
+      const events = (await watching).lines.map((line) => JSON.parse(line));
+      expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live.idOf(0)] });
+      const promoted = events.find(({ type }) => type === 'promoted');
+      expect(promoted.nodes[1]).toBe(live.idOf(0));
+      expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${first}\\.$`));
+    } finally {
+      delete process.env['REDISCLI_AUTH'];
+    }
+  });
+});
+
+/** Resolves when INFO is the last command of a client: the first round of the watch is complete. */
+async function untilWatched(port: number): Promise<void> {
+  const connection = await RawConnection.open(port);
+  await connection.text('AUTH', password);
+  await until(async () => / cmd=info /.test(await connection.text('CLIENT', 'LIST')), 'the first round');
+  connection.close();
+}
+
+describe('load of trib watch', needs('redis-server'), () => {
+  it('is a few short commands a second for each node', async () => {
+    const live = await startCluster(3, { engine: 'redis-server' });
+    try {
+      const connection = await RawConnection.open(live.ports[1] ?? 0);
+      await connection.text('CONFIG', 'RESETSTAT');
+      const { lines } = await watchUntil([live.addresses[0] ?? '', '--json'], ({ length }) => length === 11);
+      const stats = await connection.text('INFO', 'commandstats');
+      connection.close();
+      const callsOf = (name: string): number =>
+        Number(new RegExp(`cmdstat_${name}:calls=(\\d+)`).exec(stats)?.[1] ?? 0);
+      // One survey with three sections of INFO, and one INFO with a few sections each second.
+      expect(lines).toHaveLength(11);
+      expect(callsOf('cluster\\|nodes')).toBeLessThanOrEqual(2);
+      expect(callsOf('info')).toBeLessThanOrEqual(11 + 2 * 3);
+      expect(callsOf('pubsub\\|numsub')).toBeLessThanOrEqual(6);
+    } finally {
+      await live.stop();
+    }
+  });
+});

@@ -1,0 +1,138 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { defaultClientOptions } from '../../src/client/node-client.ts';
+import { ClientPool } from '../../src/client/pool.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/plan/plan.ts';
+import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
+import type { StepContext } from '../../src/runtime/context.ts';
+import type { TribEvent } from '../../src/runtime/events.ts';
+import { moveSlots } from '../../src/steps/move-slots/run.ts';
+import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
+
+/** For tests with real servers see atomic-migration.test.ts. */
+describe('Atomic slot migration of Valkey (scripted peers)', () => {
+  let peers: AtomicPeers;
+  let pool: ClientPool;
+  afterEach(async () => {
+    pool?.close();
+    await peers?.stop();
+  });
+
+  const atomic = { engine: 'atomic' } as const;
+
+  const start = async (): Promise<AtomicPeers> => {
+    peers = await AtomicPeers.start();
+    return peers;
+  };
+
+  const stepOf = (first: number, last: number): MoveSlots => ({
+    kind: 'move-slots',
+    source: peers.ref('source'),
+    target: peers.ref('target'),
+    slots: [{ first, last }],
+  });
+
+  function running(options: Partial<MoveOptions> = {}, signal?: AbortSignal) {
+    const events: TribEvent[] = [];
+    pool?.close();
+    pool = new ClientPool({ ...defaultClientOptions, patienceMs: 1000 }, systemClock);
+    const context: StepContext = {
+      pool,
+      clock: systemClock,
+      emit: (event) => events.push(event),
+      signal,
+      moveOptions: { ...defaultMoveOptions, ...options },
+      joinTimeoutMs: 2000,
+    };
+    return { events, context };
+  }
+
+  it('starts once for many slots and is polled until it ends', async () => {
+    await start();
+    const { context, events } = running();
+    expect(await moveSlots(stepOf(0, 99), context)).toBe('done');
+    expect(peers.started).toEqual(['0-99']);
+    const moved = events.filter((event) => event.type === 'slot-moved');
+    expect(moved).toHaveLength(100);
+    expect(moved[3]).toMatchObject({ slot: 3, keys: 3 });
+    expect(peers.requests.some((line) => /SETSLOT|MIGRATE /.test(line))).toBe(false);
+    expect(await moveSlots(stepOf(0, 99), running().context)).toBe('already');
+  });
+
+  it('moves portions of one gigabyte', async () => {
+    await start();
+    // 100 MiB per key; slot 4 has 4 keys, and so on.
+    peers.datasetBytes = 100 * 100 * 2 ** 20;
+    expect(await moveSlots(stepOf(0, 8), running().context)).toBe('done');
+    expect(peers.started).toEqual(['0-4', '5-5', '6-6', '7-7', '8-8']);
+  });
+
+  it('waits for a migration that an earlier run started', async () => {
+    await start();
+    peers.begin('10-29');
+    expect(await moveSlots(stepOf(20, 39), running().context)).toBe('done');
+    expect(peers.started).toEqual(['10-29', '30-39']);
+    expect([...peers.ownedBy('target')]).toEqual([...SlotSet.fromRanges([{ first: 10, last: 39 }])]);
+  });
+
+  it('reports the reason of a failure as worded by the server', async () => {
+    await start();
+    peers.fate = { state: 'failed', message: 'Connection reset by peer' };
+    await expect(moveSlots(stepOf(0, 9), running(atomic).context)).rejects.toMatchObject({
+      code: 'failed',
+      message: expect.stringContaining('slots 0-9 to 127.0.0.1'),
+      failure: { reason: 'Connection reset by peer' },
+    });
+    expect([...peers.ownedBy('target')]).toEqual([]);
+  });
+
+  it("reports the server's message if it refuses", async () => {
+    await start();
+    peers.refusal = '-ERR Slots are being migrated by somebody else\r\n';
+    await expect(moveSlots(stepOf(0, 9), running(atomic).context)).rejects.toThrow(
+      'ERR Slots are being migrated by somebody else',
+    );
+  });
+
+  it('is cancelled if the operator interrupts, and returns the remaining slots', async () => {
+    await start();
+    peers.fate = { state: 'endless', message: '' };
+    const controller = new AbortController();
+    const moving = moveSlots(stepOf(0, 9), running({}, controller.signal).context);
+    await peers.untilStarted();
+    controller.abort();
+    expect(await moving).toMatchObject({ slots: [{ first: 0, last: 9 }] });
+    expect(peers.cancelled).toBe(1);
+    expect([...peers.ownedBy('target')]).toEqual([]);
+  });
+
+  it('counts a migration that ended before it could be cancelled', async () => {
+    await start();
+    peers.fate = { state: 'late', message: '' };
+    const controller = new AbortController();
+    const moving = moveSlots(stepOf(0, 9), running({}, controller.signal).context);
+    await peers.untilStarted();
+    controller.abort();
+    expect(await moving).toBe('done');
+    expect(peers.ownedBy('target').has(9)).toBe(true);
+  });
+
+  it('is not used if the operator wants MIGRATE or one of its options', async () => {
+    await start();
+    for (const options of [{ engine: 'migrate' }, { replace: true }, { keysPerSecond: 5 }] as const) {
+      // The peers do not support SETSLOT.
+      await expect(moveSlots(stepOf(0, 9), running(options).context)).rejects.toThrow('SETSLOT');
+    }
+    expect(peers.started).toEqual([]);
+  });
+
+  it('is refused if a node does not support it', async () => {
+    await start();
+    peers.offeredBy = ['source'];
+    await expect(moveSlots(stepOf(0, 9), running({ engine: 'atomic' }).context)).rejects.toMatchObject({
+      code: 'usage',
+      message: `${peers.nameOf('target')} does not support atomic slot migration.`,
+    });
+    await expect(moveSlots(stepOf(0, 9), running({ engine: 'auto' }).context)).rejects.toThrow('SETSLOT');
+  });
+});

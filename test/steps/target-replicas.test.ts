@@ -1,0 +1,84 @@
+import { afterEach, expect, it } from 'vitest';
+import { defaultClientOptions } from '../../src/client/node-client.ts';
+import { ClientPool } from '../../src/client/pool.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { bulk } from '../../src/protocol/resp/encode.ts';
+import { untilReplicasKnow } from '../../src/steps/move-slots/set-slot.ts';
+import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+
+const [sourceId, targetId, replicaId] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [
+  string,
+  string,
+  string,
+];
+const servers: ScriptedServer[] = [];
+let pool = new ClientPool(defaultClientOptions, systemClock);
+afterEach(async () => {
+  pool.close();
+  pool = new ClientPool(defaultClientOptions, systemClock);
+  for (const server of servers.splice(0)) await server.stop();
+});
+
+/** The line of the target in CLUSTER NODES. */
+const targetLine = (flags: string, epoch: number, slots: string): string =>
+  `${targetId} 127.0.0.1:1@2 ${flags} - 0 0 ${epoch} connected ${slots}\n`;
+
+/**
+ * A target with config epoch 9 that has just taken slot 5, and its replica, which reports each of the views, and the last
+ * one from then on. Returns once the source may give up the slot.
+ */
+async function take(
+  views: readonly string[],
+  silent = new Set<string>(),
+): Promise<{ readonly asked: number; readonly met: boolean }> {
+  let asked = 0;
+  const replica = await scriptedServer(([name, part]) => {
+    if (name !== 'CLUSTER' || part !== 'NODES') return '+OK\r\n';
+    const view = views[Math.min(asked++, views.length - 1)];
+    return view === undefined ? undefined : bulk(view);
+  });
+  const target = await scriptedServer(([name, part]) => {
+    if (name !== 'CLUSTER' || part !== 'NODES') return '+OK\r\n';
+    const ofReplica = `${replicaId} 127.0.0.1:${replica.address.port}@2 slave ${targetId} 0 0 9 connected\n`;
+    return bulk(targetLine('myself,master', 9, '5 10-20') + ofReplica);
+  });
+  servers.push(replica, target);
+  const step = {
+    kind: 'move-slots' as const,
+    source: { id: sourceId, address: { host: '127.0.0.1', port: 1 }, busPort: 2 },
+    target: { id: targetId, address: target.address, busPort: 2 },
+    slots: [{ first: 5, last: 5 }],
+  };
+  await untilReplicasKnow(
+    { step, target: pool.at(target.address), targetInfo: new Map([['redis_version', '8.0.6']]) },
+    [5],
+    silent,
+    {
+      ...{ pool, clock: systemClock, emit: () => {}, signal: undefined },
+      ...{ moveOptions: defaultMoveOptions, joinTimeoutMs: 1000 },
+    },
+  );
+  return { asked, met: target.requests.some((request) => request.startsWith('CLUSTER MEET')) };
+}
+
+it('The source keeps a slot until the target’s replicas know the new owner and its epoch', async () => {
+  const found = await take([
+    targetLine('master', 3, '10-20'),
+    targetLine('master', 3, '5 10-20'),
+    targetLine('master', 9, '5 10-20'),
+  ]);
+  expect(found).toEqual({ asked: 3, met: false });
+});
+
+it('A target meets a replica again that does not learn of its new slots', async () => {
+  const { met } = await take([targetLine('master', 3, '10-20')]);
+  expect(met).toBe(true);
+});
+
+it('A replica that does not answer is asked only once in a move', async () => {
+  const silent = new Set<string>();
+  expect(await take([], silent)).toEqual({ asked: 1, met: false });
+  expect([...silent]).toEqual([replicaId]);
+  expect(await take([], silent)).toEqual({ asked: 0, met: false });
+});
