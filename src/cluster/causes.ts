@@ -6,7 +6,7 @@ import { counted } from '../core/counted.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAllWritesOf, hasSynced, keysLost, keysOf } from './copies.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
-import { describeAbsence, describeState, isAlone, isUp, stateOf } from './node-state.ts';
+import { describeAbsence, describeState, isAlone, isUp, loadingMasters, stateOf } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
 import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
@@ -61,7 +61,7 @@ function fixLine(topology: Topology, { outages }: Recovery): string {
   const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
   const forgotten = topology.nodes.filter(
     (node) =>
-      keysOf(node) > 0 &&
+      (keysOf(node) > 0 || (isUp(node) && node.slotCount > 0)) &&
       views.some((view) => {
         const line = lineIn(view, node.id);
         return (
@@ -288,10 +288,7 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
   const { partitions, memberships, rivals, reconnect, isPartitioned } = recovery;
   if (!isPartitioned && reconnect === undefined) return [];
   const nodes = partitions.flat();
-  const connect: Remedy = {
-    action: 'connect',
-    text: 'Restore the network between them, for client ports and bus ports',
-  };
+  const connect = networkRemedy(topology);
   const losers = [...new Set(rivals.filter(({ losesData }) => losesData).map(({ loser }) => loser))];
   const areTwoClusters = rivals.some(
     ({ winner, loser }) => !memberships.some((side) => side.includes(winner) && side.includes(loser)),
@@ -340,17 +337,27 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
   ];
 }
 
-/** Masters that the majority may yet replace by a replica that lacks their last writes. */
-function exposedMasters(topology: Topology, { partitions: [main = [], ...others] }: Recovery): ClusterNode[] {
-  return others
-    .flat()
-    .filter(
+/** Masters that may yet be replaced by a replica on another side, which lacks their last writes. */
+function exposedMasters(topology: Topology, { partitions }: Recovery): ClusterNode[] {
+  return partitions.flatMap((side) =>
+    side.filter(
       (node) =>
         keysOf(node) > 0 &&
+        node.suspectedBy.some((id) => nodeById(topology, id)?.role === 'master') &&
         replicasOf(topology, node.id).some(
-          (replica) => main.includes(replica) && !hasAllWritesOf(replica, node),
+          (replica) => isUp(replica) && !side.includes(replica) && !hasAllWritesOf(replica, node),
         ),
-    );
+    ),
+  );
+}
+
+/** A master that is loading may have writes that it discards when the network is back. */
+function networkRemedy(topology: Topology): Remedy {
+  const loading = loadingMasters(topology);
+  if (loading.length === 0)
+    return { action: 'connect', text: 'Restore the network between them, for client ports and bus ports' };
+  const text = `Before you restore the network, let ${namesOf(loading)} finish loading, and check again`;
+  return { action: 'wait', text, nodes: loading.map(({ id }) => id) };
 }
 
 function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {

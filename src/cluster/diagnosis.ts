@@ -27,8 +27,9 @@ export function diagnose(topology: Topology, observed: readonly Finding[]): Find
       ...(root === finding ? { remedies } : { causedBy: root.kind }),
     };
   });
-  const rank = ({ severity, causedBy }: Finding): number =>
-    2 * severities.indexOf(severity) + Number(causedBy !== undefined);
+  // A node without slots comes last among the causes: it returns with an old view, which would disturb a repair.
+  const rank = ({ kind, severity, causedBy }: Finding): number =>
+    3 * severities.indexOf(severity) + (causedBy === undefined ? Number(kind === 'unreachable') : 2);
   return findings.sort((a, b) => rank(a) - rank(b));
 }
 

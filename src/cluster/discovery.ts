@@ -51,7 +51,10 @@ export class Discovery {
     for (const answer of answers) {
       if ('reason' in answer) this.#silences.push(answer);
       else if (this.#members.has(answer.id)) continue;
-      else if (known.some((view) => lineIn(view, answer.id) !== undefined) || this.#isForgotten(answer))
+      else if (
+        known.some((view) => lineIn(view, answer.id) !== undefined) ||
+        this.#isForgotten(answer, known)
+      )
         this.#members.set(answer.id, answer);
       else this.#outsiders.set(answer.id, answer);
     }
@@ -82,10 +85,10 @@ export class Discovery {
   }
 
   /** True for a node that still counts itself a member, and has something that the cluster may need. */
-  #isForgotten(view: NodeView): boolean {
+  #isForgotten(view: NodeView, known: readonly NodeView[]): boolean {
     const isUsed =
       view.keyCount > 0 || view.lines.some(({ id, slots }) => id === view.id && slots.length > 0);
-    return isUsed && view.lines.some(({ id }) => this.#members.has(id));
+    return isUsed && view.lines.some(({ id }) => known.some((other) => lineIn(other, id) !== undefined));
   }
 
   #take(addresses: readonly Address[]): Address[] {
