@@ -29,6 +29,8 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     'needs Docker; test/ci/dockerfile.test.ts runs its instructions',
   ],
   ['docs/ci.md', 'yaml 2', 'is for GitHub'],
+  ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.test.ts'],
+  ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.test.ts'],
 ];
 
 const remote = addresses('10.0.0.', 6, 6379);
