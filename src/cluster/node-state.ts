@@ -92,9 +92,9 @@ export function describeState(topology: Topology, node: ClusterNode): string {
   }
 }
 
-/** Like `describeState`, with a full stop, and with the error of a node that is down. */
+/** Like `describeState`, with a full stop, and with the error of a node that trib cannot reach. */
 export function describeAbsence(topology: Topology, node: ClusterNode): string {
-  return stateOf(topology, node) === 'down'
-    ? `is unreachable: ${node.silence}`
-    : `${describeState(topology, node)}.`;
+  const state = stateOf(topology, node);
+  if (state !== 'down' && state !== 'unreachable-from-here') return `${describeState(topology, node)}.`;
+  return `is unreachable: ${node.silence}${state === 'down' ? '' : ' Other nodes are connected to it.'}`;
 }
