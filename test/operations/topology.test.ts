@@ -60,6 +60,7 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
   const said = (text: string): string =>
     live
       .normalise(text)
+      .replace(/\d+(?= sent| found)/g, 'N')
       .split('\n')
       .filter((line) => !/is on the host of its master|trying again|^(Moving slot|\.\.\.)/.test(line))
       .join('\n');

@@ -7,14 +7,14 @@ import { needs } from '../../helpers/servers/engines.ts';
 
 /** Replaces counts that depend on when Ctrl-C arrived. */
 function withoutCounts(screen: string): string {
-  return screen.replace(/^(Stopped:|Unfinished:|. Moved).*$/gm, (line) =>
-    line.replace(/\d+(?= slots| keys| left| of )/g, 'N').replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
+  return screen.replace(/^(Stopped:|Unfinished:|. Moved|. Keys:).*$/gm, (line) =>
+    line.replace(/\d+(?= slots| keys| left| of | sent| found)/g, 'N').replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
   );
 }
 
 /** Removes the hint that appears only while a move takes longer. */
 function withoutHint(screen: string): string {
-  return screen.replace(/^. Keys: .*\n/m, '');
+  return screen.replace(/^. Keys: .* the maximum pause\.\n/m, '');
 }
 
 /** Replaces the clock and the measurements of `trib watch` by zeros, in the same columns. */
