@@ -50,6 +50,9 @@ const noDebugOutput = {
 /** Modules of Node.js that most runs import but never call. */
 const rareBuiltins =
   /^node:(child_process|crypto|dns\/promises|fs\/promises|readline|tls|worker_threads|zlib)$/;
+/** Packages that oclif imports for its help and its plugins, although a command only parses flags. */
+const rarePackages =
+  /^(ansis|cli-spinners|ejs|lilconfig|minimatch|string-width|tinyglobby|widest-line|wrap-ansi)$/;
 
 /** Loads these modules when one of their exports is first used. */
 const onDemand = {
@@ -59,13 +62,17 @@ const onDemand = {
     onResolve({ filter: rareBuiltins }, (request) =>
       request.namespace === namespace ? undefined : { path: request.path, namespace },
     );
+    onResolve({ filter: rarePackages }, ({ path, importer, resolveDir }) =>
+      /@oclif[\\/]core[\\/]lib/.test(importer) ? { path, namespace, pluginData: resolveDir } : undefined,
+    );
     // The proxy is the prototype, because esbuild copies the own properties of what an ES module imports.
-    onLoad({ filter: /./, namespace }, ({ path }) => ({
+    onLoad({ filter: /./, namespace }, ({ path, pluginData }) => ({
+      resolveDir: pluginData,
       contents: `let loaded;
         const get = (_, name) => {
           if (name === '__esModule') return true;
           loaded ??= require(${JSON.stringify(path)});
-          return name === 'default' ? loaded : loaded[name];
+          return name === 'default' && !loaded.__esModule ? loaded : loaded[name];
         };
         module.exports = Object.create(new Proxy({}, { get }));`,
     }));

@@ -45,6 +45,8 @@ export function failureOf(error: unknown, secrets: readonly string[]): Failure {
 export async function reportFailure(failure: Failure, mode: OutputMode): Promise<void> {
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
+  // If both streams go to one log, the error comes last.
+  process.stdout.uncork();
   const data = { code: failure.code, exitCode, message: failure.message, hint: failure.hint };
   if (mode === 'json')
     process.stdout.write(`${JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2)}\n`);

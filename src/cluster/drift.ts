@@ -39,7 +39,11 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
   const values = [...groups].map(([value, its]) => `${value} on ${namesOf(its)}`);
   const remedy: Remedy = {
     action: 'inspect',
-    text: 'Set it everywhere',
+    // Unequal limits may be intended, and a lower one would evict keys.
+    text:
+      name === 'maxmemory'
+        ? 'If that is not intended, set a limit above what every node uses'
+        : 'Set it everywhere',
     command: `trib call ${seeds} config set ${name} VALUE`,
   };
   return [

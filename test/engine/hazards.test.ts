@@ -132,7 +132,8 @@ const hazards: readonly Hazard[] = [
     },
     result: 'stopped',
     code: 1,
-    says: /has evicted \d+ keys/,
+    // Redis's atomic import can be above the limit before it evicts.
+    says: /has evicted \d+ keys|out of memory \(maxmemory\): it uses/,
     evicts: true,
   },
   {
@@ -292,8 +293,8 @@ async function undergo(hazard: Hazard, command: CommandName, scene: Scene): Prom
   }
   await scene.target.call('CONFIG', 'SET', 'maxmemory', 0);
   const evicted = (await infoOf(scene.target, 'evicted_keys')) - evictedBefore;
-  if (hazard.evicts) expect(ran.account?.evicted).toBeGreaterThan(0);
-  else expect(evicted).toBe(0);
+  if (!hazard.evicts) expect(evicted).toBe(0);
+  else if (!ran.text.includes('it uses')) expect(ran.account?.evicted).toBeGreaterThan(0);
   for (const node of scene.cluster.nodes) if (node.isPaused) node.resume();
   // The files of a restore keep what it did not write.
   if (result === 'done' || scene.source !== scene.target)
