@@ -6,7 +6,7 @@ import type { TestNode } from '../../src/testing/index.ts';
 import { allEngines, describeOn, needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startClients } from './clients.ts';
-import { limit, runToEnd, Scene, succeed, waysOf } from './scene.ts';
+import { limit, runToEnd, Scene, succeed, waysOf, worksOn } from './scene.ts';
 
 /** Runs the command slowly, and pauses it for `work` after its first keys. */
 function withPause(scene: Scene, work: () => Promise<unknown>, onEvent?: (event: TribEvent) => unknown) {
@@ -30,13 +30,14 @@ describeOn(allEngines, (engine) => {
     expect(account).toMatchObject({ sent: 500, found: 500, evicted: 0, leftOnSource: 0, missing: [] });
   });
 
-  it('fails an import that leaves keys on its source, and finishes it the next time', async () => {
-    const scene = await Scene.start({ engine, command: 'import', keys: 900 }, onTestFinished);
-    const ran = await withPause(scene, () => scene.add([[scene.keyOf(0, 'new'), 'value']]));
-    expect([ran.code, ran.account?.leftOnSource]).toEqual([1, 1]);
-    await succeed(scene.begin());
-    expect(await scene.target.call('DBSIZE')).toBe(901);
-  });
+  if (worksOn(engine, 'import'))
+    it('fails an import that leaves keys on its source, and finishes it the next time', async () => {
+      const scene = await Scene.start({ engine, command: 'import', keys: 900 }, onTestFinished);
+      const ran = await withPause(scene, () => scene.add([[scene.keyOf(0, 'new'), 'value']]));
+      expect([ran.code, ran.account?.leftOnSource]).toEqual([1, 1]);
+      await succeed(scene.begin());
+      expect(await scene.target.call('DBSIZE')).toBe(901);
+    });
 
   it('does not count the keys of a repeated restore against the limit', async () => {
     const scene = await Scene.start({ engine, command: 'restore' }, onTestFinished);
@@ -56,7 +57,7 @@ describeOn(allEngines, (engine) => {
     expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys that it had received are missing`);
   });
 
-  for (const command of ['reshard', 'import'] as const) {
+  for (const command of (['reshard', 'import'] as const).filter((each) => worksOn(engine, each))) {
     it(`names the keys that ${command} loses with a target whose replica stalls`, needs('time'), async () => {
       const scene = await Scene.start(
         { engine, command, way: 'migrate', hasReplicas: true, keys: 8000 },

@@ -3,6 +3,7 @@
  * before any change, a clean stop, or success, and every key is compared. The tiers run a sample of the
  * commands, and `npm run test:hazards` runs all.
  */
+
 import { expect, it } from 'vitest';
 import { fix, type MoveOptions, type OperationOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
@@ -17,6 +18,7 @@ import {
   Scene,
   succeed,
   waysOf,
+  worksOn,
 } from './scene.ts';
 
 interface Hazard {
@@ -317,7 +319,9 @@ function isInSample(engine: TestEngine, command: CommandName, turn: number): boo
 
 describeOn(allEngines, (engine) => {
   for (const [turn, hazard] of hazards.entries()) {
-    for (const command of hazard.commands.filter((each) => isInSample(engine, each, turn))) {
+    for (const command of hazard.commands.filter(
+      (each) => worksOn(engine, each) && isInSample(engine, each, turn),
+    )) {
       for (const way of waysOf(engine, command).filter(
         (each) => hazard.appliesTo?.(engine, each) !== false,
       )) {

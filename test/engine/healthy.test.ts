@@ -1,4 +1,5 @@
 /** On healthy clusters the preflight must estimate well and refuse nothing, and the account must raise no alarm. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import type { Command } from '../../src/client/command.ts';
 import { seededRandom } from '../../src/core/random.ts';
@@ -7,7 +8,7 @@ import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { allEngines, describeOn, needs, on } from '../helpers/servers/engines.ts';
 import { startClients } from './clients.ts';
-import { infoOf, limit, runToEnd, Scene, succeed, waysOf } from './scene.ts';
+import { infoOf, limit, runToEnd, Scene, succeed, waysOf, worksOn } from './scene.ts';
 
 const seeds = Number(process.env['TRIB_SEEDS'] ?? 6);
 const commands = ['reshard', 'drain', 'rebalance', 'fix', 'import', 'restore'] as const;
@@ -35,7 +36,8 @@ describeOn(allEngines, (engine) => {
   for (let seed = 1; seed <= seeds; seed++) {
     it.concurrent(`raises no false alarm under traffic (seed ${seed})`, needs('time'), async (test) => {
       const random = seededRandom(seed);
-      const command = commands[seed % commands.length] ?? 'reshard';
+      const usable = commands.filter((each) => worksOn(engine, each));
+      const command = usable[seed % usable.length] ?? 'reshard';
       const ways = waysOf(engine, command);
       const way = ways[random.below(ways.length)] ?? 'migrate';
       const scene = await Scene.start(

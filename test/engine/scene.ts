@@ -1,4 +1,5 @@
 /** A cluster in which every command of trib can give the same keys to the same node, and those commands. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import * as trib from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, startServer, type TestCluster, type TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { on, type TestEngine } from '../helpers/servers/engines.ts';
+import { isRedis6, on, type TestEngine } from '../helpers/servers/engines.ts';
 
 export interface Ran {
   readonly events: readonly trib.TribEvent[];
@@ -70,6 +71,11 @@ export type CommandName =
 export function waysOf(engine: TestEngine, command: CommandName): trib.MoveOptions['engine'][] {
   const isAtomic = ['bundled', 'valkey-9', 'redis-8.6', 'redis-8.8'].includes(engine);
   return isAtomic && movingCommands.some((name) => name === command) ? ['migrate', 'atomic'] : ['migrate'];
+}
+
+/** The source of an import is a bundled node, whose format Redis 6 cannot read. */
+export function worksOn(engine: TestEngine, command: CommandName): boolean {
+  return command !== 'import' || !isRedis6(engine);
 }
 
 export interface SceneOptions {

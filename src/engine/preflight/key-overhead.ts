@@ -7,5 +7,5 @@ export function tableBytesOfKey(source: InfoFields, target: InfoFields): number 
   if (isBundledNode(target)) return 0;
   const volatileShare = infoVolatileKeys(source) / Math.max(1, infoKeyCount(source));
   // Redis 6 has a second copy of each name in its index of slots.
-  return (versionOf(target).major < 7 ? 60 : 16) + 32 * volatileShare;
+  return (versionOf(target).major < 7 ? 48 : 16) + 32 * volatileShare;
 }

@@ -28,7 +28,7 @@ function overheadOf(server: InfoFields): Overhead {
   // Valkey 8.1 and Redis 8.2 store the name of a key inside its object.
   if (major > 8 || (major === 8 && minor >= (brand === 'valkey' ? 1 : 2)))
     return { key: 32, expiry: 24, element: 16 };
-  return { key: major < 7 ? 104 : 80, expiry: 36, element: 34 };
+  return { key: major < 7 || (major === 7 && minor === 0) ? 90 : 72, expiry: 36, element: 34 };
 }
 
 /** `server`: INFO of the server that is to hold the key. The value must be well-formed. */

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../../bench/clusters.ts';
@@ -77,21 +77,23 @@ describe('trib watch on a terminal', needs('redis-server', 'tmux'), () => {
   });
 
   it('shows a failover although its seed died, and adapts to a resize', async () => {
-    const resize = join(terminal.dir, 'resize');
-    const resizing = `(until [ -e ${resize} ]; do sleep 0.1; done; tmux resize-window -x 100 -y 30) &`;
-    await terminal.run(resizing);
     await terminal.start(`trib watch ${first()}`);
     await terminal.see('q: quit');
     await live.kill(0);
     await terminal.see(`${first()} stopped answering.`);
     const screen = await terminal.see(new RegExp(`127\\.0\\.0\\.1:\\d+ took over from ${first()}\\.`));
     expect(screen).toMatch(new RegExp(`${first()} +master .* no answer$`, 'm'));
-    writeFileSync(resize, '');
-    await until(
-      async () => (await terminal.screen()).split('\n').length === 30,
-      'the picture in the new height',
-    );
-    expect((await terminal.screen()).split('\n')[0]).toHaveLength(100);
+    // Back to the first size at the end: otherwise tmux may join a line of the picture with the command line.
+    for (const [columns, rows] of [
+      [100, 30],
+      [80, 24],
+    ] as const) {
+      await terminal.resize(columns, rows);
+      await until(async () => {
+        const lines = (await terminal.screen()).split('\n');
+        return lines.length === rows && lines[0]?.length === columns;
+      }, `a picture of ${columns} x ${rows}`);
+    }
     await terminal.press('q');
     await expectGivenBack(0);
   });

@@ -30,6 +30,7 @@ export interface Terminal {
   run(line: string): Promise<string>;
   /** The exit code of the last command that has ended. */
   exitCode(): number;
+  resize(columns: number, rows: number): Promise<unknown>;
   close(): Promise<void>;
 }
 
@@ -117,6 +118,7 @@ export async function openTerminal({ columns, rows = 50, env = {} }: TerminalOpt
       await start(line);
       return ended();
     },
+    resize: (x, y) => tmux('resize-window', '-x', String(x), '-y', String(y)),
     exitCode: () => Number(codes().at(-1)),
     async close() {
       await tmux('kill-server').catch(() => {});
