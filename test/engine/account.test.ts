@@ -47,50 +47,58 @@ describeOn(allEngines, (engine) => {
     expect((await succeed(scene.begin())).account?.sent).toBe(0);
   });
 
-  it('reports the keys of a target that restarts empty', needs('time'), async () => {
-    const scene = await Scene.start({ engine, command: 'reshard', way: 'migrate' }, onTestFinished);
-    const ran = await withPause(scene, async () => {
-      await scene.target.kill();
-      await scene.target.restart({ data: false });
-    });
-    expect(ran.code).toBe(1);
-    expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys that it had received are missing`);
-  });
+  it.concurrent(
+    'reports the keys of a target that restarts empty',
+    needs('time'),
+    async ({ onTestFinished }) => {
+      const scene = await Scene.start({ engine, command: 'reshard', way: 'migrate' }, onTestFinished);
+      const ran = await withPause(scene, async () => {
+        await scene.target.kill();
+        await scene.target.restart({ data: false });
+      });
+      expect(ran.code).toBe(1);
+      expect(ran.text).toContain(`${(await scene.lostKeys()).length} keys that it had received are missing`);
+    },
+  );
 
   for (const command of (['reshard', 'import'] as const).filter((each) => worksOn(engine, each))) {
-    it(`names the keys that ${command} loses with a target whose replica stalls`, needs('time'), async () => {
-      const scene = await Scene.start(
-        { engine, command, way: 'migrate', hasReplicas: true, keys: 8000 },
-        onTestFinished,
-      );
-      await scene.prepare();
-      const { cluster, target } = scene;
-      const replica = cluster.replicasOf(target)[0] as TestNode;
-      const ran = await withPause(
-        scene,
-        async () => {
-          await replica.call('CONFIG', 'SET', 'masterauth', 'wrong');
-          await target.call('CLIENT', 'KILL', 'TYPE', 'replica');
-        },
-        async ({ type }) => {
-          if (type !== 'retrying' || !target.isRunning) return;
-          await target.kill();
-          await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
-        },
-      );
-      const lost = await scene.lostKeys();
-      expect(lost.length, ran.text).toBeGreaterThan(0);
-      expect(lost.length).toBeLessThanOrEqual(2000);
-      expect(ran.code).toBe(1);
-      expect(ran.account?.missing.toSorted(), ran.text).toEqual(lost.sort());
-    });
+    it.concurrent(
+      `names the keys that ${command} loses with a target whose replica stalls`,
+      needs('time'),
+      async ({ onTestFinished }) => {
+        const scene = await Scene.start(
+          { engine, command, way: 'migrate', hasReplicas: true, keys: 8000 },
+          onTestFinished,
+        );
+        await scene.prepare();
+        const { cluster, target } = scene;
+        const replica = cluster.replicasOf(target)[0] as TestNode;
+        const ran = await withPause(
+          scene,
+          async () => {
+            await replica.call('CONFIG', 'SET', 'masterauth', 'wrong');
+            await target.call('CLIENT', 'KILL', 'TYPE', 'replica');
+          },
+          async ({ type }) => {
+            if (type !== 'retrying' || !target.isRunning) return;
+            await target.kill();
+            await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+          },
+        );
+        const lost = await scene.lostKeys();
+        expect(lost.length, ran.text).toBeGreaterThan(0);
+        expect(lost.length).toBeLessThanOrEqual(2000);
+        expect(ran.code).toBe(1);
+        expect(ran.account?.missing.toSorted(), ran.text).toEqual(lost.sort());
+      },
+    );
   }
 
   for (const hasReplicas of [false, true]) {
-    it(
+    it.concurrent(
       `rolls back under writes and deletes, ${hasReplicas ? 'with' : 'without'} replicas`,
       needs('time'),
-      async () => {
+      async ({ onTestFinished }) => {
         const scene = await Scene.start({ engine, command: 'reshard', hasReplicas }, onTestFinished);
         const keys = [...scene.data.keys()];
         const moved = keys.filter((_, index) => index % 4 === 0);

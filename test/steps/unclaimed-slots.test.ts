@@ -13,9 +13,10 @@ import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 
 let live: LiveCluster | undefined;
-const pool = new ClientPool(defaultClientOptions, systemClock);
+let pool = new ClientPool(defaultClientOptions, systemClock);
 afterEach(async () => {
   pool.close();
+  pool = new ClientPool(defaultClientOptions, systemClock);
   await live?.stop();
   live = undefined;
 });
