@@ -9,8 +9,8 @@ const root = new URL('..', import.meta.url).pathname;
 /** `file` is relative to the project. This process exits with the exit code of the program. */
 export async function runBundled(file, args) {
   const folder = `${root}dist.run-${process.pid}`;
-  // Same depth as test/helpers/, whose files find bin/ by a relative path.
-  const outfile = `${folder}/bundled/${basename(file, '.ts')}.js`;
+  // Same depth as the folders in test/helpers/, whose files find bin/ by a relative path.
+  const outfile = `${folder}/bundled/program/${basename(file, '.ts')}.js`;
   await build({
     entryPoints: [root + file],
     outfile,

@@ -1,4 +1,5 @@
 /** A cluster with keys, and the faults that the search for outages combines. */
+import { execFileSync } from 'node:child_process';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../src/core/random.ts';
@@ -9,11 +10,15 @@ export const injectedError = 'ERR injected failure';
 
 /** A server that is loading answers clients after each kilobyte. */
 const serverConfig = {
-  'enable-debug-command': 'yes',
   'loading-process-events-interval-bytes': '1024',
   'repl-diskless-sync-delay': '0',
   rdbcompression: 'no',
 };
+
+/** Redis 6 has no such directive and always allows DEBUG. */
+function allowDebug(program: string): Record<string, string> {
+  return execFileSync(program, ['--version']).includes('v=6.') ? {} : { 'enable-debug-command': 'yes' };
+}
 
 export class Scene {
   readonly cluster: TestCluster;
@@ -43,7 +48,7 @@ export class Scene {
     const cluster = await startCluster(
       program === undefined
         ? { replicas, clock: 'manual', ...version }
-        : { replicas, engine: program, config: serverConfig },
+        : { replicas, engine: program, config: { ...serverConfig, ...allowDebug(program) } },
     );
     return new Scene(cluster, random, program === undefined);
   }
