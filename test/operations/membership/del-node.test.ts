@@ -117,10 +117,8 @@ describeOnRedis7('trib del-node', (redis7) => {
     ]);
     await live.kill(2);
     // Until they flag it, its peers list each attempt to reconnect as a connection.
-    await until(
-      async () => (await live.fingerprint(0)).includes('master,fail '),
-      'the failure of the master',
-    );
+    for (const peer of [0, 1])
+      await until(async () => /master,fail/.test(String(await live.linesOf(peer))), 'a failing master');
     const before = await live.fingerprint(0);
     const refused = await trib(['del-node', seed, live.idOf(2), '--drain', '--yes']);
     expect([refused.code, live.normalise(refused.stderr)]).toEqual([
