@@ -10,14 +10,15 @@ export const injectedError = 'ERR injected failure';
 
 /** A server that is loading answers clients after each kilobyte. */
 const serverConfig = {
-  'loading-process-events-interval-bytes': '1024',
   'repl-diskless-sync-delay': '0',
   rdbcompression: 'no',
 };
 
-/** Redis 6 has no such directive and always allows DEBUG. */
-function allowDebug(program: string): Record<string, string> {
-  return execFileSync(program, ['--version']).includes('v=6.') ? {} : { 'enable-debug-command': 'yes' };
+/** Directives for a slow DEBUG RELOAD, which Redis 6 does not have. */
+function reloadConfig(program: string): Record<string, string> {
+  return execFileSync(program, ['--version']).includes('v=6.')
+    ? {}
+    : { 'enable-debug-command': 'yes', 'loading-process-events-interval-bytes': '1024' };
 }
 
 export class Scene {
@@ -48,7 +49,7 @@ export class Scene {
     const cluster = await startCluster(
       program === undefined
         ? { replicas, clock: 'manual', ...version }
-        : { replicas, engine: program, config: { ...serverConfig, ...allowDebug(program) } },
+        : { replicas, engine: program, config: { ...serverConfig, ...reloadConfig(program) } },
     );
     return new Scene(cluster, random, program === undefined);
   }

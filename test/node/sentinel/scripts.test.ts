@@ -9,6 +9,9 @@ import { until } from '../../helpers/servers/servers.ts';
 const folder = mkdtempSync(join(tmpdir(), 'trib-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+/** The PATH may have no `sleep`. */
+const sleepLong = `exec '${process.execPath}' -e 'setTimeout(() => {}, 100_000)'`;
+
 function script(name: string, text: string): string {
   writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`);
   chmodSync(join(folder, name), 0o755);
@@ -71,7 +74,7 @@ describe('scripts of a Sentinel', () => {
   });
 
   it('are killed after the time limit, and run again', async () => {
-    queue.add(script('sleeps', 'exec sleep 100'), []);
+    queue.add(script('sleeps', sleepLong), []);
     queue.tick();
     clock.advance(60_000);
     queue.tick();
@@ -84,7 +87,7 @@ describe('scripts of a Sentinel', () => {
   });
 
   it('run 16 at a time, and the oldest waiting ones of more than 256 are dropped', async () => {
-    const path = script('sleeps', 'exec sleep 100');
+    const path = script('sleeps', sleepLong);
     for (let i = 0; i < 300; i++) queue.add(path, [String(i)]);
     expect(queue.jobs).toHaveLength(256);
     expect(queue.jobs[0]?.argv).toEqual(['./sleeps', '44']);
