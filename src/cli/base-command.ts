@@ -8,7 +8,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
 import { passwordOf, secretsOf } from './environment.ts';
-import { decimalNumber } from './flags.ts';
+import { seconds } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import type { OutputMode, Session } from './session.ts';
 import { type SourceFlags, sourceCredentialsOf } from './source-flags.ts';
@@ -57,10 +57,9 @@ interface ConnectFlags {
 }
 
 const connectFlags = {
-  'connect-timeout': decimalNumber({
+  'connect-timeout': seconds({
     summary: 'Maximum time to connect to a node; 0: the limit of the system.',
     helpGroup: 'GLOBAL',
-    helpValue: 'SECONDS',
     min: 0,
     max: 86_400,
   }),

@@ -1,5 +1,6 @@
 /** Flags that several commands share, and parsers for their values. */
 import { boolean, custom, string } from '@oclif/core/flags';
+import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 
 /** A whole number within bounds. Throws a TribError ("usage"). */
@@ -24,13 +25,38 @@ export const decimalNumber = custom<number, { min: number; max: number }>({
   },
 });
 
+/** A duration in milliseconds, as are its bounds and a bare number. Throws a TribError ("usage"). */
+export const milliseconds = custom<number, { min: number; max: number }>({
+  helpValue: 'MS',
+  parse: async (input, _, { min, max, name }) => durationMs(name, input, 'ms', min, max),
+});
+
+/** A duration in seconds, as are its bounds and a bare number. Throws a TribError ("usage"). */
+export const seconds = custom<number, { min: number; max: number }>({
+  helpValue: 'SECONDS',
+  parse: async (input, _, { min, max, name }) => durationMs(name, input, 's', min * 1000, max * 1000) / 1000,
+});
+
+function durationMs(flag: string, input: string, bareUnit: 'ms' | 's', minMs: number, maxMs: number): number {
+  const ms = parseDuration(input, bareUnit);
+  if (ms === undefined || (bareUnit === 'ms' && !Number.isInteger(ms))) {
+    const bare = bareUnit === 'ms' ? 'a whole number of milliseconds' : 'a number of seconds';
+    throw new TribError(
+      'usage',
+      `--${flag} takes ${bare} or a duration such as 500ms, 5s or 2m, not "${input}".`,
+    );
+  }
+  if (ms >= minMs && ms <= maxMs) return ms;
+  const bounds = `from ${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
+  throw new TribError('usage', `--${flag} takes a duration ${bounds}, not "${input}".`);
+}
+
 /** For every command that changes a cluster; change.ts reads them. */
 export const changeFlags = {
-  yes: boolean({ summary: 'Skip confirmation.' }),
+  yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),
   'dry-run': boolean({ summary: 'Show the plan without changing anything.' }),
-  'join-timeout': wholeNumber({
+  'join-timeout': milliseconds({
     summary: 'Maximum time for nodes to discover each other and agree.',
-    helpValue: 'MS',
     min: 1,
     max: 3_600_000,
   }),
@@ -38,6 +64,7 @@ export const changeFlags = {
 
 /** For commands that never ask: scripts may pass --yes to every command. */
 export const consentGiven = boolean({
+  char: 'y',
   summary: 'Accepted for scripts; this command never asks for confirmation.',
   hidden: true,
 });
@@ -63,10 +90,9 @@ export const evictionFlags = {
 /** For commands that write keys to masters; change.ts reads them. */
 export const guardFlags = {
   ...evictionFlags,
-  'replica-timeout': wholeNumber({
+  'replica-timeout': milliseconds({
     summary: 'Stop if the replicas of a target stay behind for this long; 30000 by default.',
     helpGroup: 'SAFETY',
-    helpValue: 'MS',
     min: 1,
     max: 86_400_000,
   }),

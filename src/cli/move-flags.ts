@@ -9,7 +9,7 @@ import {
   engines,
   type MoveOptions,
 } from '../plan/plan.ts';
-import { wholeNumber } from './flags.ts';
+import { milliseconds, wholeNumber } from './flags.ts';
 
 /** Values of `moveFlags`. */
 export interface MoveFlags {
@@ -23,10 +23,9 @@ export interface MoveFlags {
 }
 
 export const moveFlags = {
-  timeout: wholeNumber({
+  timeout: milliseconds({
     summary: 'Timeout of MIGRATE.',
     helpGroup: 'MOVING',
-    helpValue: 'MS',
     min: 1,
     max: 2_147_483_647,
     default: defaultMoveOptions.timeoutMs,
@@ -38,10 +37,9 @@ export const moveFlags = {
     min: 1,
     max: 100_000,
   }),
-  'max-pause': wholeNumber({
+  'max-pause': milliseconds({
     summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
     helpGroup: 'MOVING',
-    helpValue: 'MS',
     min: 1,
     max: 60_000,
     default: defaultMoveOptions.maxPauseMs,

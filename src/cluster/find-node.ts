@@ -1,13 +1,21 @@
-/** Finds a node by ID, unique ID prefix or host:port. */
+/** Finds a node by ID, unique ID prefix or host:port. survey/named-node.ts adds names that must be resolved. */
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type ClusterNode, nameOfNode, type Topology } from './topology.ts';
 
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export function findNode(topology: Topology, given: string): ClusterNode {
+  return onlyMatch(topology, given, nodesMatching(topology, given));
+}
+
+export function nodesMatching(topology: Topology, given: string): ClusterNode[] {
   // Copied text may contain blanks or a Windows line end.
+  return topology.nodes.filter((node) => fits(node, given.trim()));
+}
+
+/** Throws a TribError ("usage") unless exactly one node was found. */
+export function onlyMatch(topology: Topology, given: string, found: readonly ClusterNode[]): ClusterNode {
   const word = given.trim();
-  const found = topology.nodes.filter((node) => fits(node, word));
   const [node] = found;
   if (node === undefined) {
     throw new TribError('usage', `No node of the cluster matches "${word}".`, {
@@ -16,7 +24,7 @@ export function findNode(topology: Topology, given: string): ClusterNode {
   }
   if (found.length > 1) {
     throw new TribError('usage', `"${word}" matches ${found.length} nodes: ${found.map(short).join(', ')}.`, {
-      hint: 'Give more characters of the ID.',
+      hint: /^[0-9a-f]+$/i.test(word) ? 'Give more characters of the ID.' : 'Give the ID of one of them.',
     });
   }
   return node;

@@ -4,7 +4,6 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { refuseMore } from '../../cli/words.ts';
-import { findMaster } from '../../cluster/find-node.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, takeEndpoint } from '../../protocol/text/addresses.ts';
@@ -44,8 +43,7 @@ export async function runAddNode(
           if (session.isTerminal) refuseLoneNode(topology);
           return {
             as: flags.replica ? 'replica' : 'master',
-            masterId:
-              flags['master-id'] === undefined ? undefined : findMaster(topology, flags['master-id']).id,
+            masterId: flags['master-id'],
           };
         },
       }),

@@ -1,7 +1,7 @@
 /** `trib call`: runs a Redis command on every node. */
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { wholeNumber } from '../../cli/flags.ts';
+import { milliseconds } from '../../cli/flags.ts';
 
 /** Flags that belong to trib even after the address. */
 const ownFlags = new Set([
@@ -43,9 +43,8 @@ export class Call extends TribCommand {
       summary: 'With Sentinels: call only this master and its replicas. Place it before the command.',
       helpValue: 'NAME',
     }),
-    timeout: wholeNumber({
+    timeout: milliseconds({
       summary: 'Maximum time for a reply, 15 s by default. Place it before the command.',
-      helpValue: 'MS',
       min: 1,
       max: 2_147_483_647,
     }),

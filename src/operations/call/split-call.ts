@@ -9,6 +9,7 @@ const withValue = new Set([
   '--pass',
   '--user',
   '--timeout',
+  '--connect-timeout',
   '--master',
   '--cacert',
   '--cacertdir',

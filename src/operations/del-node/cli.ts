@@ -5,7 +5,6 @@ import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
-import { findNode } from '../../cluster/find-node.ts';
 import { output } from './lines.ts';
 import { delNode } from './run.ts';
 
@@ -27,8 +26,8 @@ export async function runDelNode(
       delNode({
         ...options,
         seeds,
-        request: (topology) => ({
-          nodeId: findNode(topology, node).id,
+        request: () => ({
+          nodeId: node,
           drain: flags.drain,
           options: moveOptionsOf(flags),
         }),

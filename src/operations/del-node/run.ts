@@ -8,6 +8,7 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
+import { nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
 
@@ -22,7 +23,8 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
   return withTools(options, async function* (tools) {
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'surveyed', topology };
-    const request = options.request(topology);
+    const asked = options.request(topology);
+    const request = { ...asked, nodeId: (await nodeNamed(tools.pool, topology, asked.nodeId)).id };
     const room = request.drain ? await measureRoom(tools.pool, topology, request.nodeId) : undefined;
     const plan = planDelNode(topology, request, room);
     yield yield* runPlan(plan, topology, tools, options);

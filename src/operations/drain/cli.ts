@@ -5,7 +5,6 @@ import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
-import { findMaster } from '../../cluster/find-node.ts';
 import { output } from './lines.ts';
 import { drain } from './run.ts';
 
@@ -23,7 +22,7 @@ export async function runDrain(
       drain({
         ...options,
         seeds,
-        request: (topology) => ({ nodeId: findMaster(topology, node).id, options: moveOptionsOf(flags) }),
+        request: () => ({ nodeId: node, options: moveOptionsOf(flags) }),
       }),
   );
 }

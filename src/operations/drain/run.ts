@@ -7,6 +7,7 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
+import { masterNamed } from '../../survey/named-node.ts';
 import { survey, surveyNow } from '../../survey/survey.ts';
 import { type DrainRequest, planDrain } from './plan.ts';
 
@@ -22,7 +23,8 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
       tools.clock,
     );
     yield { type: 'surveyed', topology };
-    const request = options.request(topology);
+    const asked = options.request(topology);
+    const request = { ...asked, nodeId: (await masterNamed(tools.pool, topology, asked.nodeId)).id };
     const plan = planDrain(topology, request, await measureRoom(tools.pool, topology, request.nodeId));
     const finished = yield* runPlan(plan, topology, tools, options);
     if (finished.outcome === 'done') {

@@ -4,7 +4,6 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord, refuseMore } from '../../cli/words.ts';
-import { findNode } from '../../cluster/find-node.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { failover } from './run.ts';
@@ -42,7 +41,7 @@ export async function runFailover(
             throw new TribError('usage', 'A failover by Sentinels has no plan to save. Leave out --plan.');
           return { replica, master: flags.master, force: flags.force || flags.takeover };
         },
-        request: (topology) => {
+        request: () => {
           const word = onlyWord(rest, 'Missing REPLICA, the replica to promote.', usage);
           if (flags.master !== undefined)
             throw new TribError(
@@ -50,7 +49,7 @@ export async function runFailover(
               '--master is only for Sentinels; REPLICA says which master this is.',
             );
           return {
-            replicaId: findNode(topology, word).id,
+            replicaId: word,
             way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual',
           };
         },

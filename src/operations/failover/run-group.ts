@@ -1,7 +1,7 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, parseAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
@@ -17,6 +17,7 @@ import {
 } from '../../sentinel/group.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { candidatesIn, whyNotPromoted } from '../../sentinel/servers.ts';
+import { atAddress } from '../../survey/named-node.ts';
 import { isPassingFailure, surveyGroup } from '../../survey/sentinels.ts';
 import { prefer, untilPreferred } from './run-priority.ts';
 import { promote } from './run-promotion.ts';
@@ -42,7 +43,7 @@ export async function* failoverGroup(
   const group = await surveyGroup(tools.pool, seeds);
   yield { type: 'group-surveyed', group };
   const watched = findMasterNamed(group, name);
-  const chosen = word === undefined ? undefined : findReplica(watched, word);
+  const chosen = word === undefined ? undefined : await replicaNamed(watched, word);
   const [first] = watchersOf(group, watched.name);
   if (first === undefined) throw new TribError('failed', `No Sentinel watches ${watched.name}.`);
   const candidates = candidatesFor(group, watched, chosen, force);
@@ -74,6 +75,11 @@ export async function* failoverGroup(
     for (const event of await settings.restore()) yield event;
   }
   yield finished(isDone ? 'done' : 'interrupted');
+}
+
+async function replicaNamed(watched: WatchedMaster, word: string): Promise<Server> {
+  const [server, ...others] = await atAddress([watched.master, ...watched.replicas], parseAddress(word));
+  return findReplica(watched, server === undefined || others.length > 0 ? word : nameOf(server));
 }
 
 interface Order {

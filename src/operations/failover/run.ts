@@ -5,6 +5,7 @@ import { withTools } from '../../engine/with-tools.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
+import { nodeNamed } from '../../survey/named-node.ts';
 import { survey, unlessSentinel } from '../../survey/survey.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import { failoverGroup, type GroupFailover } from './run-group.ts';
@@ -30,7 +31,8 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       return;
     }
     yield { type: 'surveyed', topology };
-    const request = options.request(topology);
+    const asked = options.request(topology);
+    const request = { ...asked, replicaId: (await nodeNamed(tools.pool, topology, asked.replicaId)).id };
     if (wasElectedMeanwhile(topology, request)) {
       yield {
         type: 'note',

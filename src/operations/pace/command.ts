@@ -1,7 +1,7 @@
 /** `trib pace`: shows the jobs that run on a cluster and changes their pace. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { wholeNumber } from '../../cli/flags.ts';
+import { milliseconds, wholeNumber } from '../../cli/flags.ts';
 import { longestPauseMs, maxKeysPerSecond } from '../../runtime/jobs/messages.ts';
 
 export class Pace extends TribCommand {
@@ -24,9 +24,8 @@ export class Pace extends TribCommand {
       min: 0,
       max: maxKeysPerSecond,
     }),
-    'max-pause': wholeNumber({
+    'max-pause': milliseconds({
       summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
-      helpValue: 'MS',
       min: 1,
       max: longestPauseMs,
     }),

@@ -4,8 +4,6 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
-import { findNode } from '../../cluster/find-node.ts';
-import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type BalanceUnit, isLoadUnit } from '../../plan/plan.ts';
 import { output } from './lines.ts';
@@ -47,8 +45,7 @@ export async function runRebalance(
       },
       question: 'Do you want to proceed with the proposed rebalance plan?',
     },
-    (options) =>
-      rebalance({ ...options, seeds, measureMs, request: (topology) => requestOf(topology, flags, weights) }),
+    (options) => rebalance({ ...options, seeds, measureMs, request: () => requestOf(flags, weights) }),
   );
 }
 
@@ -56,12 +53,12 @@ function isWeight(word: string): boolean {
   return /^[^=/]+=[^=]*$/.test(word);
 }
 
-function requestOf(topology: Topology, flags: RebalanceFlags, words: readonly string[]): RebalanceRequest {
+function requestOf(flags: RebalanceFlags, words: readonly string[]): RebalanceRequest {
   const weights = new Map<string, number>();
   for (const word of words) {
-    const [id, weight] = weightOf(topology, word);
-    if (weights.has(id)) throw new TribError('usage', `The node of "${word}" has more than one weight.`);
-    weights.set(id, weight);
+    const [name, weight] = weightOf(word);
+    if (weights.has(name)) throw new TribError('usage', `The node of "${word}" has more than one weight.`);
+    weights.set(name, weight);
   }
   return {
     by: flags.by,
@@ -73,7 +70,7 @@ function requestOf(topology: Topology, flags: RebalanceFlags, words: readonly st
 }
 
 /** "id=1.5". Throws a TribError ("usage"). */
-function weightOf(topology: Topology, word: string): [string, number] {
+function weightOf(word: string): [string, number] {
   const at = word.indexOf('=');
   const [name, value] = [word.slice(0, at), word.slice(at + 1)];
   if (at < 1 || !/^\d+(\.\d+)?$|^\.\d+$/.test(value)) {
@@ -81,5 +78,5 @@ function weightOf(topology: Topology, word: string): [string, number] {
       hint: 'Write a weight as NODE=NUMBER, for example 5b2c=1.5. The number must be 0 or more.',
     });
   }
-  return [findNode(topology, name).id, Number(value)];
+  return [name, Number(value)];
 }

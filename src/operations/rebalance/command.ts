@@ -2,7 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber, guardFlags, planFlags } from '../../cli/flags.ts';
+import { decimalNumber, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
 
@@ -43,9 +43,8 @@ export class Rebalance extends TribCommand {
       max: 100,
       default: 2,
     }),
-    measure: decimalNumber({
+    measure: seconds({
       summary: 'How long to measure the load with --by cpu and --by network, 5 seconds by default.',
-      helpValue: 'SECONDS',
       min: 1,
       max: 3600,
     }),

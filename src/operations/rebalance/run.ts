@@ -2,6 +2,7 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
@@ -12,11 +13,12 @@ import type { SeededOptions, Tools } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
+import { nodeNamed } from '../../survey/named-node.ts';
 import { measureLoad } from '../../survey/slot-load.ts';
 import { planRebalance, type RebalanceRequest } from './plan.ts';
 
 export interface RebalanceOptions extends SeededOptions {
-  /** Returns the request for the surveyed cluster, with nodes named by ID. */
+  /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
   readonly request: (topology: Topology) => RebalanceRequest | Promise<RebalanceRequest>;
   /** Duration of the measurement, if masters are balanced by load. */
   readonly measureMs?: number | undefined;
@@ -31,7 +33,7 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     // Include a master that was added a moment ago.
     const topology = yield* surveySettled(tools, options.seeds, options.joinTimeoutMs);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const asked = await options.request(topology);
+    const asked = await withIds(await options.request(topology), topology, tools);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));
     // A script may give a weight to a node that has become a replica. Like redis-cli, continue.
     for (const node of idle) {
@@ -57,6 +59,21 @@ export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, 
     if (loads !== undefined && isLoadUnit(request.by)) yield* loadNotes(plan, loads);
     yield yield* runPlan(plan, topology, tools, options);
   });
+}
+
+async function withIds(
+  request: RebalanceRequest,
+  topology: Topology,
+  { pool }: Tools,
+): Promise<RebalanceRequest> {
+  const weights = new Map<string, number>();
+  for (const [name, weight] of request.weights) {
+    const { id } = await nodeNamed(pool, topology, name);
+    if (weights.has(id))
+      throw new TribError('usage', `The node of "${name}=${weight}" has more than one weight.`);
+    weights.set(id, weight);
+  }
+  return { ...request, weights };
 }
 
 async function loadsFor(

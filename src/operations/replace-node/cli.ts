@@ -4,7 +4,6 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { refuseMore } from '../../cli/words.ts';
-import { findNode } from '../../cluster/find-node.ts';
 import { TribError } from '../../core/errors.ts';
 import { takeEndpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
@@ -34,7 +33,7 @@ export async function runReplaceNode(
         ...options,
         seeds,
         newNode,
-        oldId: (topology) => findNode(topology, old).id,
+        oldId: () => old,
       }),
   );
 }

@@ -7,13 +7,14 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
+import { nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { surveyNewcomer } from '../add-node/run-newcomer.ts';
 import { planReplaceNode } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {
   readonly newNode: Address;
-  /** Returns the ID of the leaving node for the surveyed cluster. */
+  /** Returns the ID or address of the leaving node for the surveyed cluster. */
   readonly oldId: (topology: Topology) => string;
 }
 
@@ -25,7 +26,7 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
   return withTools(options, async function* (tools) {
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const oldId = options.oldId(topology);
+    const { id: oldId } = await nodeNamed(tools.pool, topology, options.oldId(topology));
     const newcomer = await surveyNewcomer(tools.pool, options.newNode);
     const plan = planReplaceNode(topology, newcomer, oldId);
     yield yield* runPlan(plan, topology, tools, options);

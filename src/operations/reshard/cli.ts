@@ -8,13 +8,12 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
-import { findMaster } from '../../cluster/find-node.ts';
 import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
-import { reshard } from './run.ts';
+import { type MasterIdOf, reshard } from './run.ts';
 
 export interface ReshardFlags extends ChangeFlags, MoveFlags {
   readonly from?: readonly string[] | undefined;
@@ -38,29 +37,33 @@ export async function runReshard(
       flags,
       question: 'Do you want to proceed with the proposed reshard plan?',
     },
-    (options) => reshard({ ...options, seeds, request: (topology) => complete(topology, flags, asker) }),
+    (options) =>
+      reshard({ ...options, seeds, request: (topology, idOf) => complete(topology, flags, asker, idOf) }),
   );
 }
 
 /** Completes the request of the flags by asking for missing values. */
-async function complete(topology: Topology, flags: ReshardFlags, asker: Asker): Promise<ReshardRequest> {
+async function complete(
+  topology: Topology,
+  flags: ReshardFlags,
+  asker: Asker,
+  idOf: MasterIdOf,
+): Promise<ReshardRequest> {
   const slots = flags.slots ?? (await askForSlots(asker));
-  const target =
-    flags.to === undefined ? await askForTarget(topology, asker) : findMaster(topology, flags.to);
+  const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker)));
   const sourceIds =
-    flags.from === undefined ? await askForSources(topology, target, asker) : sourcesOf(topology, flags.from);
+    flags.from === undefined ? await askForSources(topology, targetId, asker, idOf) : sourcesOf(flags.from);
   return {
     slots,
-    targetId: target.id,
+    targetId,
     sourceIds,
     options: moveOptionsOf(flags),
   };
 }
 
-function sourcesOf(topology: Topology, words: readonly string[]): string[] | 'all' {
+function sourcesOf(words: readonly string[]): string[] | 'all' {
   const named = words.map((word) => word.trim()).filter((word) => word !== '');
-  if (named.includes('all')) return 'all';
-  return named.map((word) => findMaster(topology, word).id);
+  return named.includes('all') ? 'all' : named;
 }
 
 async function askForSlots(asker: Asker): Promise<number> {
@@ -77,9 +80,9 @@ async function askForSlots(asker: Asker): Promise<number> {
   return Number(line);
 }
 
-async function askForTarget(topology: Topology, asker: Asker): Promise<ClusterNode> {
+async function askForTarget(topology: Topology, asker: Asker): Promise<string> {
   const question = 'What is the receiving node ID? ';
-  const word = asker.onTerminal
+  return asker.onTerminal
     ? await asker.one(
         'Which master receives the slots?',
         inOrder(topology)
@@ -87,17 +90,17 @@ async function askForTarget(topology: Topology, asker: Asker): Promise<ClusterNo
           .map(choice),
       )
     : await asker.line(question, '--to');
-  return findMaster(topology, word);
 }
 
 async function askForSources(
   topology: Topology,
-  target: ClusterNode,
+  targetId: string,
   asker: Asker,
+  idOf: MasterIdOf,
 ): Promise<string[] | 'all'> {
   if (asker.onTerminal) {
     const others = inOrder(topology).filter(
-      ({ id, role, slotCount }) => role === 'master' && id !== target.id && slotCount > 0,
+      ({ id, role, slotCount }) => role === 'master' && id !== targetId && slotCount > 0,
     );
     return asker.some('Which masters do the slots come from?', others.map(choice));
   }
@@ -111,10 +114,9 @@ async function askForSources(
   for (;;) {
     const question = `${words.length === 0 ? introduction : ''}Source node #${words.length + 1}: `;
     const word = await asker.line(question, '--from');
-    if (word === 'done') return sourcesOf(topology, words);
+    if (word === 'done') return words;
     if (word === 'all') return 'all';
-    findMaster(topology, word);
-    words.push(word);
+    words.push(await idOf(word));
   }
 }
 

@@ -6,12 +6,16 @@ import { withTools } from '../../engine/with-tools.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
+import { masterNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
 
+/** Throws a TribError ("usage") unless the word names a master. */
+export type MasterIdOf = (word: string) => Promise<string>;
+
 export interface ReshardOptions extends SeededOptions {
-  /** Returns the request for the surveyed cluster, with nodes named by ID. */
-  readonly request: (topology: Topology) => ReshardRequest | Promise<ReshardRequest>;
+  /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
+  readonly request: (topology: Topology, idOf: MasterIdOf) => ReshardRequest | Promise<ReshardRequest>;
 }
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
@@ -19,7 +23,11 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
   return withTools(options, async function* (tools) {
     const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const plan = planReshard(topology, await options.request(topology));
+    const idOf: MasterIdOf = async (word) => (await masterNamed(tools.pool, topology, word)).id;
+    const asked = await options.request(topology, idOf);
+    const targetId = await idOf(asked.targetId);
+    const sourceIds = asked.sourceIds === 'all' ? 'all' : await Promise.all(asked.sourceIds.map(idOf));
+    const plan = planReshard(topology, { ...asked, targetId, sourceIds });
     yield yield* runPlan(plan, topology, tools, options);
   });
 }

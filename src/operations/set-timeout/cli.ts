@@ -4,6 +4,7 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { takeSeeds } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { onlyWord } from '../../cli/words.ts';
+import { parseDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { shortestNodeTimeoutMs } from './plan.ts';
@@ -33,9 +34,12 @@ export async function runSetTimeout(
 }
 
 function timeoutOf(word: string): number {
-  const timeoutMs = Number(word);
-  if (!/^\d+$/.test(word) || timeoutMs > longestMs) {
-    throw new TribError('usage', `The timeout must be a whole number of milliseconds, not "${word}".`);
+  const timeoutMs = parseDuration(word, 'ms');
+  if (timeoutMs === undefined || !Number.isInteger(timeoutMs) || timeoutMs > longestMs) {
+    throw new TribError(
+      'usage',
+      `The timeout must be a whole number of milliseconds or a duration such as 15s, not "${word}".`,
+    );
   }
   if (timeoutMs >= shortestNodeTimeoutMs) return timeoutMs;
   throw new TribError(

@@ -9,7 +9,7 @@ export class SetTimeout extends TribCommand {
   static override usage = 'set-timeout HOST:PORT MS';
   static override examples = [
     '<%= config.bin %> set-timeout 127.0.0.1:7000 15000',
-    '<%= config.bin %> set-timeout 127.0.0.1:7000 5000 --dry-run',
+    '<%= config.bin %> set-timeout 127.0.0.1:7000 5s --dry-run',
   ];
   static override strict = false;
   static override flags = { 'dry-run': changeFlags['dry-run'], yes: consentGiven };

@@ -1,7 +1,7 @@
 /** `trib slots`: shows a map of the slots, by master or by load. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber } from '../../cli/flags.ts';
+import { seconds } from '../../cli/flags.ts';
 
 export class Slots extends TribCommand {
   static override group = { name: 'inspect', position: 5 } as const;
@@ -16,9 +16,8 @@ export class Slots extends TribCommand {
   static override strict = false;
   static override flags = {
     heat: boolean({ summary: 'Show which slots use the most processor time and traffic.' }),
-    measure: decimalNumber({
+    measure: seconds({
       summary: 'How long to measure the load with --heat, 5 seconds by default.',
-      helpValue: 'SECONDS',
       min: 1,
       max: 3600,
       dependsOn: ['heat'],

@@ -1,6 +1,7 @@
 /** `trib up`: starts a cluster on this machine. */
 import { boolean, integer, string } from '@oclif/core/flags';
 import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
+import { milliseconds } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
@@ -53,11 +54,11 @@ export class Up extends BareCommand {
       dependsOn: ['dir'],
     }),
     detach: boolean({ char: 'd', summary: 'Return when the cluster is ready; "trib down" stops it.' }),
-    'node-timeout': integer({
+    'node-timeout': milliseconds({
       summary: 'cluster-node-timeout of the nodes, or down-after-milliseconds of the Sentinels.',
       default: 5000,
       min: 500,
-      helpValue: 'MS',
+      max: 2_147_483_647,
     }),
     ...outputFlags,
     pass: string({

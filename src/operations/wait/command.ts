@@ -1,7 +1,7 @@
 /** `trib wait`: waits until a cluster is ready. */
 import { option } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { wholeNumber } from '../../cli/flags.ts';
+import { milliseconds } from '../../cli/flags.ts';
 import { conditions } from '../../cluster/readiness.ts';
 
 export class Wait extends TribCommand {
@@ -25,9 +25,8 @@ export class Wait extends TribCommand {
       delimiter: ',',
       default: ['ok'],
     })(),
-    timeout: wholeNumber({
+    timeout: milliseconds({
       summary: 'Maximum time to wait.',
-      helpValue: 'MS',
       min: 0,
       max: 2_147_483_647,
       default: 60_000,

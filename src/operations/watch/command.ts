@@ -1,7 +1,7 @@
 /** `trib watch`: shows a live view of a cluster. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber } from '../../cli/flags.ts';
+import { seconds } from '../../cli/flags.ts';
 
 export class Watch extends TribCommand {
   static override group = { name: 'inspect', position: 2 } as const;
@@ -16,9 +16,8 @@ export class Watch extends TribCommand {
   ];
   static override strict = false;
   static override flags = {
-    interval: decimalNumber({
+    interval: seconds({
       summary: 'Time between updates.',
-      helpValue: 'SECONDS',
       min: 0.5,
       max: 3600,
       default: 1,

@@ -66,7 +66,7 @@ describeOnRedis7('trib set-timeout', (redis7) => {
 
   it.each<[string, string[], string]>([
     ['too short a timeout', ['99'], 'Setting a node timeout of less than 100 milliseconds is a bad idea.'],
-    ['text', ['soon'], 'must be a whole number of milliseconds, not "soon"'],
+    ['text', ['soon'], 'must be a whole number of milliseconds or a duration such as 15s, not "soon"'],
     ['a fraction', ['1000.5'], 'must be a whole number of milliseconds'],
     ['no timeout', [], 'Missing MS'],
     ['too many arguments', ['1000', '2000'], 'too many.'],

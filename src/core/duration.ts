@@ -1,0 +1,20 @@
+/** Durations as people write them: 500ms, 5s, 1.5m, 1h30m. */
+
+const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+const part = /(\d+(?:\.\d+)?|\.\d+)(ms|s|m|h)/gy;
+
+/** Milliseconds. A bare number is in `bareUnit`. Undefined if the text is no duration. */
+export function parseDuration(given: string, bareUnit: 'ms' | 's'): number | undefined {
+  const text = given.trim().replace(/^[\d.]+$/, `$&${bareUnit}`);
+  const parts = [...text.matchAll(part)];
+  if (text === '' || parts.map(([whole]) => whole).join('') !== text) return undefined;
+  const ms = parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (msPerUnit[unit] ?? 0), 0);
+  // 1.1 * 1000 is not 1100 in binary.
+  return Number(ms.toFixed(6));
+}
+
+/** In the largest unit that needs no decimals. */
+export function formatDuration(ms: number): string {
+  const [unit, size] = Object.entries(msPerUnit).findLast(([, size]) => ms % size === 0) ?? ['ms', 1];
+  return ms === 0 ? '0' : `${ms / size}${unit}`;
+}
