@@ -3,10 +3,12 @@
 const fs = require('node:fs');
 const { createRequire } = require('node:module');
 const { homedir } = require('node:os');
-const { dirname, join } = require('node:path');
+const { dirname, isAbsolute, join } = require('node:path');
 const { Script } = require('node:vm');
+const { crc32 } = require('node:zlib');
 
 const USAGE_ERROR = 2;
+const CHECKSUM_BYTES = 4;
 const MONTH_MS = 30 * 24 * 3600 * 1000;
 
 function cacheFolder() {
@@ -16,15 +18,32 @@ function cacheFolder() {
   return join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache', 'trib');
 }
 
-/** The name tells apart the releases of Node.js, and all files that were ever installed at the path. */
+/**
+ * The name tells apart the releases of Node.js, and all files that were ever installed at the path. Undefined for a
+ * user without a home folder.
+ */
 function cacheFile(name, { ino, size, ctimeMs }) {
   const program = [ino, size, Math.trunc(ctimeMs)].map((number) => number.toString(36)).join('-');
-  return join(cacheFolder(), `${name}-${process.version}-${process.arch}-${program}`);
+  try {
+    const path = join(cacheFolder(), `${name}-${process.version}-${process.arch}-${program}`);
+    return isAbsolute(path) ? path : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
+function checksumOf(code) {
+  const checksum = Buffer.alloc(CHECKSUM_BYTES);
+  checksum.writeUInt32LE(crc32(code));
+  return checksum;
+}
+
+/** Undefined if the file is missing or damaged. V8 does not verify the code, and would crash. */
 function read(path) {
   try {
-    return fs.readFileSync(path);
+    const bytes = fs.readFileSync(path);
+    const code = bytes.subarray(0, -CHECKSUM_BYTES);
+    return checksumOf(code).equals(bytes.subarray(-CHECKSUM_BYTES)) ? code : undefined;
   } catch {
     return undefined;
   }
@@ -45,23 +64,41 @@ function makeFolder(folder) {
 }
 
 /** Other programs may read or write the file at the same time. */
-function save(path, data) {
+function save(path, script) {
   const temporary = `${path}.${process.pid}`;
   try {
     makeFolder(dirname(path));
-    fs.writeFileSync(temporary, data, { mode: 0o600 });
-    fs.renameSync(temporary, path);
+    const file = fs.openSync(temporary, 'w', 0o600);
+    try {
+      const code = script.createCachedData();
+      fs.writeFileSync(file, Buffer.concat([code, checksumOf(code)]));
+      fs.closeSync(file);
+      fs.renameSync(temporary, path);
+    } catch {
+      fs.unlinkSync(temporary);
+    }
     removeOld(dirname(path));
   } catch {
     // Without a writable folder, each start compiles the program again.
   }
 }
 
+/** Node.js would print the line of the error, which in a built program is thousands of characters of code. */
+function reportCrash(error) {
+  const lines = String(error?.stack ?? error).split('\n');
+  const frames = lines.filter((line) => line.startsWith('    at ')).slice(0, 3);
+  const [message] = String(error?.message ?? error).split('\n');
+  process.stderr.write(`${[`Unexpected error: ${message.slice(0, 300)}`, ...frames].join('\n')}\n`);
+  process.exit(1);
+}
+
 /** `use` names what the program is to do. Each use runs other functions, and so has a cache file of its own. */
 module.exports = function loadProgram(name, use) {
+  process.on('uncaughtException', reportCrash);
   const filename = join(__dirname, `../dist/programs/${name}.cjs`);
   if (process.env.NODE_DISABLE_COMPILE_CACHE) return require(filename);
   const cache = cacheFile(use === undefined ? name : `${name}-${use}`, fs.statSync(filename));
+  if (cache === undefined) return require(filename);
   const cachedData = read(cache);
   // The build writes ASCII only, and latin1 is decoded fastest.
   const script = new Script(
@@ -76,7 +113,7 @@ module.exports = function loadProgram(name, use) {
   // At the end, the functions that this run needed are compiled. After a wrong command line, those are hardly any.
   if (cachedData === undefined || script.cachedDataRejected)
     process.once('exit', (code) => {
-      if (code !== USAGE_ERROR) save(cache, script.createCachedData());
+      if (code !== USAGE_ERROR) save(cache, script);
     });
   return program.exports;
 };

@@ -7,6 +7,11 @@ const [first = ''] = words;
 
 if (first === '--version' || first === '-v') {
   const { name, version } = require('../package.json');
+  process.stdout.on('error', ({ code, message }) => {
+    if (code === 'EPIPE') return;
+    process.exitCode = 1;
+    process.stderr.on('error', () => {}).write(`Cannot write the output: ${message}.\n`);
+  });
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`);
 } else {
   const isCommand = /^[a-z][a-z-]*$/.test(first) && !words.includes('--help');

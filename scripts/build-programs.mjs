@@ -50,9 +50,12 @@ const noDebugOutput = {
 /** Modules of Node.js that most runs import but never call. */
 const rareBuiltins =
   /^node:(child_process|crypto|dns\/promises|fs\/promises|readline|tls|worker_threads|zlib)$/;
-/** Packages that oclif imports for its help and its plugins, although a command only parses flags. */
+/**
+ * Packages that oclif imports for its help and its plugins, although a command only parses flags. Loading clean-stack
+ * throws for a user without a home folder.
+ */
 const rarePackages =
-  /^(ansis|cli-spinners|ejs|lilconfig|minimatch|string-width|tinyglobby|widest-line|wrap-ansi)$/;
+  /^(ansis|clean-stack|cli-spinners|ejs|lilconfig|minimatch|string-width|tinyglobby|widest-line|wrap-ansi)$/;
 
 /** Loads these modules when one of their exports is first used. */
 const onDemand = {

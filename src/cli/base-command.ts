@@ -68,10 +68,12 @@ const connectFlags = {
 /** A command has only the flags that affect it: one that contacts no nodes has no password or TLS flags. */
 export type CommonFlags = OutputFlags & Partial<PasswordFlags> & ConnectFlags & Partial<TlsFlags>;
 
+/** The passwords of this run, to remove them from errors. */
+export const givenPasswords: string[] = [];
+
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
   declare static group?: HelpGroup;
-  #secrets: string[] = [];
 
   /** Opens the session of this run. A password in an address counts if no flag gives one. */
   protected async session(
@@ -83,9 +85,9 @@ export abstract class BareCommand extends Command {
     const byUrl = endpoints.some(({ tls }) => tls);
     const tls = await tlsOf(flags, byUrl);
     const credentials = await credentialsOf(flags, endpoints);
-    if (credentials !== undefined) this.#secrets.push(credentials.password);
+    if (credentials !== undefined) givenPasswords.push(credentials.password);
     const sourceCredentials = from && (await sourceCredentialsOf(from.flags, from.source));
-    if (sourceCredentials !== undefined) this.#secrets.push(sourceCredentials.password);
+    if (sourceCredentials !== undefined) givenPasswords.push(sourceCredentials.password);
     const connectTimeout = flags['connect-timeout'];
     const accessWords = [
       ...(connectTimeout === undefined ? [] : ['--connect-timeout', String(connectTimeout)]),
@@ -120,7 +122,7 @@ export abstract class BareCommand extends Command {
   protected override async catch(error: unknown): Promise<void> {
     const { failureOf, reportFailure } = await import('./report-error.ts');
     const { translateUsageError } = await import('./usage-error.ts');
-    const secrets = [...this.#secrets, ...secretsOf(process.env)];
+    const secrets = [...givenPasswords, ...secretsOf(process.env)];
     await reportFailure(failureOf(translateUsageError(error, this.id ?? ''), secrets), this.#modeOfWords());
   }
 

@@ -2,8 +2,8 @@
  * Formats the help: `trib --help` lists commands in groups, and the help of a command begins with examples, since
  * most users look for a line to copy.
  */
-import { Config } from '@oclif/core/config';
 import { CommandHelp, Help } from '@oclif/core/help';
+import { loadConfig } from './oclif-config.ts';
 
 const titles = {
   inspect: 'INSPECT A CLUSTER',
@@ -52,6 +52,6 @@ class TribHelp extends Help {
 
 /** Prints the help of a command, or the list of commands. */
 export async function showHelp(command: string | undefined, root: string): Promise<void> {
-  const config = await Config.load({ root, userPlugins: false });
+  const config = await loadConfig(root);
   await new TribHelp(config).showHelp(command === undefined ? [] : [command]);
 }

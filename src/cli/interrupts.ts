@@ -42,6 +42,11 @@ export class Interrupts {
     return this.#exitCode;
   }
 
+  /** True once the operation changes nodes or writes files. */
+  get hasWorkBegun(): boolean {
+    return this.#changing || this.#savesFiles || this.#failsOver;
+  }
+
   saw(event: TribEvent): void {
     if (event.type === 'step-started') this.#changing = true;
     if (event.type === 'failover-started') this.#failsOver = true;
@@ -55,7 +60,7 @@ export class Interrupts {
   }
 
   #signalled(name: SignalName): void {
-    if (!(this.#changing || this.#savesFiles || this.#failsOver)) process.exit(codes[name]);
+    if (!this.hasWorkBegun) process.exit(codes[name]);
     if (this.#exitCode === undefined) {
       this.#exitCode = codes[name];
       this.#options.show(this.#whatFollows());

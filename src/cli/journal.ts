@@ -9,6 +9,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
@@ -30,12 +31,13 @@ export interface Unfinished {
 }
 
 export class Journal {
-  readonly dir: string;
+  /** Undefined for a user without a home folder. */
+  readonly dir: string | undefined;
 
   /** The folder is in XDG_STATE_HOME, by default ~/.local/state. */
   constructor(env: NodeJS.ProcessEnv = process.env) {
-    const state = env['XDG_STATE_HOME'] ?? '';
-    this.dir = join(state === '' ? join(homedir(), '.local', 'state') : state, 'trib');
+    const state = env['XDG_STATE_HOME'] || defaultStateFolder();
+    this.dir = state && join(state, 'trib');
   }
 
   /** Returns the file, or the reason if it cannot be written. */
@@ -43,6 +45,7 @@ export class Journal {
     plan: Plan,
     topology: Topology | undefined,
   ): Promise<{ readonly file: string } | { readonly reason: string }> {
+    if (this.dir === undefined) return { reason: 'neither HOME nor XDG_STATE_HOME is set' };
     const time = new Date().toISOString().replaceAll(/[:.]/g, '-');
     const name = `${time}.${process.pid}.${startIdOf(process.pid) ?? ''}.${plan.operation}.json`;
     const file = join(this.dir, name);
@@ -64,16 +67,30 @@ export class Journal {
     return dirname(file) === this.dir;
   }
 
+  /** Removes a plan that is done or replaced. In a read-only folder it stays, and the run still succeeds. */
   remove(file: string): void {
-    rmSync(file, { force: true });
+    try {
+      this.forget(file);
+    } catch {
+      // `trib resume` compares each plan with the cluster.
+    }
+  }
+
+  /** Removes a plan at the user's request. Throws a TribError ("failed"). */
+  forget(file: string): void {
+    try {
+      rmSync(file, { force: true });
+    } catch (error) {
+      throw new TribError('failed', `Cannot delete ${file}: ${reasonOf(error)}.`);
+    }
   }
 
   /** Plans without a running process, latest first. */
   unfinished(): Unfinished[] {
-    return this.#names()
+    return this.#files()
       .sort()
       .reverse()
-      .flatMap((name) => (isUnderWay(name) ? [] : (readable(join(this.dir, name)) ?? [])));
+      .flatMap((file) => (isUnderWay(file) ? [] : (readable(file) ?? [])));
   }
 
   /** Other unfinished plans for the same cluster. */
@@ -94,18 +111,32 @@ export class Journal {
     }
   }
 
-  #names(): string[] {
+  #files(): string[] {
+    const { dir } = this;
+    if (dir === undefined) return [];
     try {
-      return readdirSync(this.dir).filter((name) => name.endsWith('.json'));
+      return readdirSync(dir)
+        .filter((name) => name.endsWith('.json'))
+        .map((name) => join(dir, name));
     } catch {
       return [];
     }
   }
 }
 
+function defaultStateFolder(): string | undefined {
+  try {
+    const home = homedir();
+    return home === '' ? undefined : join(home, '.local', 'state');
+  } catch {
+    // HOME is not set, and the user ID is not in the password file.
+    return undefined;
+  }
+}
+
 /** True while the process that wrote the plan runs. */
-function isUnderWay(name: string): boolean {
-  const [, pid, startId = ''] = basename(name).split('.');
+function isUnderWay(file: string): boolean {
+  const [, pid, startId = ''] = basename(file).split('.');
   return stillRuns(Number(pid), startId);
 }
 

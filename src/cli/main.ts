@@ -4,10 +4,12 @@
  */
 import type { Command } from '@oclif/core/command';
 import type { Config } from '@oclif/core/config';
-import { TribError } from '../core/errors.ts';
+import { exitCodes, TribError } from '../core/errors.ts';
+import { givenPasswords } from './base-command.ts';
 import { isRedisCli, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
+import { exitAfterOutput, guardStreams } from './standard-streams.ts';
 
 /**
  * What oclif needs to run a command. Its own Config also reads the data of all commands and looks for plugins and their
@@ -35,18 +37,35 @@ interface CommandClass {
 /** `root` is the folder of this package. Exits the process after all output is written. */
 export async function main(commands: Commands, root: string): Promise<void> {
   const words = process.argv.slice(2);
+  guardStreams();
+  reportCrashes(words);
   try {
     const argv = isRedisCli(words)
       ? await ofRedisCli(words)
       : translateRedisTrib(words, process.stdin.isTTY === true);
     if (argv.length > 0 || words.length === 0) await runCommand(commands, argv, root);
   } catch (error) {
-    const { failureOf, reportFailure } = await import('./report-error.ts');
-    const mode = words.includes('--json') ? 'json' : words.includes('--events') ? 'events' : 'human';
-    await reportFailure(failureOf(error, secretsOf(process.env)), mode);
+    await report(error, words);
   }
-  // Do not wait for idle timers, but flush all output to a pipe before the process exits.
-  process.stdout.write('', () => process.stderr.write('', () => process.exit()));
+  exitAfterOutput();
+}
+
+async function report(error: unknown, words: readonly string[]): Promise<void> {
+  const { failureOf, reportFailure } = await import('./report-error.ts');
+  const mode = words.includes('--json') ? 'json' : words.includes('--events') ? 'events' : 'human';
+  await reportFailure(failureOf(error, [...givenPasswords, ...secretsOf(process.env)]), mode);
+}
+
+/** Reports errors of timers and listeners like any other, and exits at once: the operation must not go on. */
+function reportCrashes(words: readonly string[]): void {
+  // The listener of bin/load-program.js knows neither the passwords nor --json.
+  process.removeAllListeners('uncaughtException');
+  process.on('uncaughtException', (error) => {
+    void report(error, words).finally(() => {
+      process.stdout.uncork();
+      process.exit(process.exitCode || exitCodes.failed);
+    });
+  });
 }
 
 async function runCommand(commands: Commands, argv: readonly string[], root: string): Promise<void> {

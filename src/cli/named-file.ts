@@ -1,10 +1,15 @@
-/** Reads a text file named on the command line, or standard input for "-", in the encodings that editors use. */
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
+/** Reads a plan or a topology file, or standard input for "-", in the encodings that editors use. */
+import { createReadStream } from 'node:fs';
 import { TribError } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
+import { beginsAsPlan } from '../plan/plan-file.ts';
 
 const standardInput = '-';
+
+/** Enough for 1000 nodes with long names. The YAML parser needs hundreds of times as much memory. */
+const MAX_TOPOLOGY_KB = 512;
+/** Enough for several steps for each slot. */
+const MAX_PLAN_MB = 64;
 
 export function isStandardInput(file: string): boolean {
   return file === standardInput;
@@ -16,7 +21,7 @@ export function nameOfFile(file: string): string {
 }
 
 /** Invalid bytes become U+FFFD. Throws a TribError ("usage"). */
-export async function readNamedFile(file: string): Promise<string> {
+export async function readNamedFile(file: string, { mayBePlan = false } = {}): Promise<string> {
   if (isStandardInput(file) && process.stdin.isTTY === true) {
     throw new TribError(
       'usage',
@@ -27,10 +32,32 @@ export async function readNamedFile(file: string): Promise<string> {
     );
   }
   try {
-    return decode(isStandardInput(file) ? await buffer(process.stdin) : await readFile(file));
+    return decode(await readWithinLimit(file, mayBePlan));
   } catch (error) {
+    if (error instanceof TribError) throw error;
     throw new TribError('usage', `Cannot read ${nameOfFile(file)}: ${reasonOf(error)}.`);
   }
+}
+
+/** Stops at the limit: a pipe or a device has no size, and may have no end. */
+async function readWithinLimit(file: string, mayBePlan: boolean): Promise<Buffer> {
+  const tooLarge = (limit: string): TribError =>
+    new TribError('usage', `Cannot use ${nameOfFile(file)}: ${limit}.`);
+  const chunks: Buffer[] = [];
+  let size = 0;
+  let isPlan = false;
+  for await (const chunk of isStandardInput(file) ? process.stdin : createReadStream(file)) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size <= MAX_TOPOLOGY_KB * 1024) continue;
+    isPlan ||= mayBePlan && beginsAsPlan(decode(Buffer.concat(chunks)));
+    if (!isPlan)
+      throw tooLarge(
+        `${mayBePlan ? 'it is not a plan, and ' : ''}a topology file has at most ${MAX_TOPOLOGY_KB} KB`,
+      );
+    if (size > MAX_PLAN_MB * 1024 * 1024) throw tooLarge(`a plan has at most ${MAX_PLAN_MB} MB`);
+  }
+  return Buffer.concat(chunks);
 }
 
 /** UTF-8 or UTF-16, with or without a byte-order mark: ASCII in UTF-16 has a zero byte in each character. */

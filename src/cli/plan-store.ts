@@ -1,11 +1,12 @@
 /** Writes plans to disk atomically; never overwrites other files. */
 import { readdirSync, rmSync } from 'node:fs';
-import { readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { rename, rm, stat, writeFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { messageOf, TribError } from '../core/errors.ts';
 import { startIdOf } from '../core/platform.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
+import { readNamedFile } from './named-file.ts';
 
 /** Returns `file`. Throws a TribError: "failed" if it cannot be written, "usage" if another file exists there. */
 export async function writePlan(file: string, plan: Plan): Promise<string> {
@@ -47,11 +48,18 @@ export function removeParts(dir: string, concerns: (name: string) => boolean = (
 }
 
 async function refuseOtherFile(file: string): Promise<void> {
-  const text = await readFile(file, 'utf8').catch(() => undefined);
-  if (text === undefined || text === '') return;
+  const stats = await stat(file).catch(() => undefined);
+  if (stats === undefined || stats.isDirectory()) return;
+  // The rename would replace a device or a pipe, too.
+  if (stats.isFile() && (stats.size === 0 || (await holdsPlan(file)))) return;
+  throw new TribError('usage', `${file} exists and is not a plan. Choose another file.`);
+}
+
+async function holdsPlan(file: string): Promise<boolean> {
   try {
-    parsePlan(text);
+    parsePlan(await readNamedFile(resolve(file), { mayBePlan: true }));
+    return true;
   } catch {
-    throw new TribError('usage', `${file} exists and is not a plan. Choose another file.`);
+    return false;
   }
 }

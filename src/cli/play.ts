@@ -9,7 +9,6 @@ import type { Plan } from '../plan/plan.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import type { OperationOptions } from '../runtime/options.ts';
 import { Pace } from '../runtime/pace.ts';
-import { surviveDeadOutput } from './dead-output.ts';
 import { Interrupts } from './interrupts.ts';
 import { Journal } from './journal.ts';
 import { PaceKeys } from './pace-keys.ts';
@@ -17,6 +16,7 @@ import { writePlan } from './plan-store.ts';
 import { withFields } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import type { Session } from './session.ts';
+import { tolerateLostOutput } from './standard-streams.ts';
 import type { Output } from './views/output.ts';
 import { accountNotes, preflightNotes } from './views/safety-notes.ts';
 import { viewFor } from './views/view.ts';
@@ -51,7 +51,6 @@ export async function play(
     },
     howToGoOn: () => record.howToGoOn(record.left),
   });
-  const deadOutput = surviveDeadOutput();
   const pace = new Pace(undefined, systemClock);
   /** How long the operator took to answer. */
   let answerMs = 0;
@@ -91,6 +90,7 @@ export async function play(
   try {
     for await (const event of begin(options)) {
       interrupts.saw(event);
+      if (interrupts.hasWorkBegun) tolerateLostOutput();
       keys?.saw(event);
       record.saw(event);
       if (event.type === 'interrupted') {
@@ -117,12 +117,12 @@ export async function play(
     view.pause();
     keys?.stop();
     interrupts.close();
-    deadOutput.stop();
   }
 }
 
-function cannotKeep(dir: string, reason: string): string {
-  return `Cannot save the plan in ${dir}: ${reason}. If this run is interrupted, "trib resume" will not find it. To save the plan elsewhere, use --plan FILE.`;
+function cannotKeep(dir: string | undefined, reason: string): string {
+  const where = dir === undefined ? '' : ` in ${dir}`;
+  return `Cannot save the plan${where}: ${reason}. If this run is interrupted, "trib resume" will not find it. To save the plan elsewhere, use --plan FILE.`;
 }
 
 function exitCodeAfter(finished: Finished | undefined, signalCode: number | undefined): number {

@@ -5,6 +5,7 @@
 import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.ts';
 import { escapeControls } from '../core/escape.ts';
 import type { OutputMode } from './session.ts';
+import { writeError } from './standard-streams.ts';
 
 export interface Failure {
   readonly code: ErrorCode;
@@ -13,6 +14,8 @@ export interface Failure {
   /** Further fields of the JSON document. */
   readonly fields?: object | undefined;
 }
+
+const maxUnexpectedLength = 300;
 
 const fieldsOfErrors = new WeakMap<TribError, object | undefined>();
 
@@ -38,15 +41,16 @@ export function failureOf(error: unknown, secrets: readonly string[]): Failure {
   if (error instanceof Error && error.name === 'ExitPromptError') {
     return { code: 'interrupted', message: 'Nothing was changed.', hint: undefined };
   }
-  return { code: 'failed', message: clean(`Unexpected error: ${messageOf(error)}`), hint: undefined };
+  // Further lines can be a stack or source code.
+  const [line = ''] = redact(messageOf(error), secrets).trim().split('\n', 1);
+  const message = `Unexpected error: ${escapeControls(line.slice(0, maxUnexpectedLength))}`;
+  return { code: 'failed', message, hint: undefined };
 }
 
 /** Prints the failure and sets the exit code. */
 export async function reportFailure(failure: Failure, mode: OutputMode): Promise<void> {
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
-  // If both streams go to one log, the error comes last.
-  process.stdout.uncork();
   const data = { code: failure.code, exitCode, message: failure.message, hint: failure.hint };
   if (mode === 'json')
     process.stdout.write(`${JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2)}\n`);
@@ -55,10 +59,10 @@ export async function reportFailure(failure: Failure, mode: OutputMode): Promise
     process.stdout.write(`${JSON.stringify({ ...eventHead(), type: 'failed', ...data })}\n`);
   } else if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
     const { failureLines } = await import('./views/terminal/failure.ts');
-    process.stderr.write(`${failureLines(failure).join('\n')}\n`);
+    writeError(`${failureLines(failure).join('\n')}\n`);
   } else {
     const hint = failure.hint === undefined ? '' : `${failure.hint}\n`;
-    process.stderr.write(`${failure.message}\n${hint}`);
+    writeError(`${failure.message}\n${hint}`);
   }
 }
 

@@ -5,6 +5,7 @@
 import type { ClientOptions } from '../client/node-client.ts';
 import type { TlsSettings } from '../client/tls.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
+import { writeError } from './standard-streams.ts';
 import { type Paint, paintFor, type Signs, signsFor } from './style.ts';
 
 export type OutputMode = 'human' | 'json' | 'events';
@@ -50,7 +51,7 @@ const usualWidth = 80;
 const minWidth = 40;
 
 export function processSession({ mode, colour, ...access }: SessionOptions): Session {
-  const { stdin, stdout, stderr, env } = process;
+  const { stdin, stdout, env } = process;
   const hasTerminal = mode === 'human' && stdout.isTTY === true;
   // Some CI systems and containers report 0 columns. A spinner would fill their logs.
   const isTerminal = hasTerminal && stdout.columns !== 0;
@@ -71,9 +72,6 @@ export function processSession({ mode, colour, ...access }: SessionOptions): Ses
       }
       stdout.write(text);
     },
-    writeError: (text) => {
-      stdout.uncork();
-      stderr.write(text);
-    },
+    writeError,
   };
 }

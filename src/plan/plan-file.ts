@@ -15,6 +15,11 @@ export function parsePlan(text: string): Plan {
   return parseFile(text, { format: FORMAT, version: PLAN_VERSION }, planSchema(), notAPlan);
 }
 
+/** True if the first part of a file names the format of plans. */
+export function beginsAsPlan(text: string): boolean {
+  return /^\s*\{/.test(text) && /"format"\s*:\s*"([^"]*)"/.exec(text)?.[1] === FORMAT;
+}
+
 function notAPlan(why: string): TribError {
   return new TribError('usage', `The file is not a trib plan: ${why}.`, {
     hint: 'To write a plan, use --plan FILE.',

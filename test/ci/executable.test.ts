@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -24,6 +24,17 @@ describe('the executable of npm run package', needs('time'), () => {
   it('tells its version and shows help', async () => {
     expect((await trib('--version')).stdout).toMatch(/^trib\/\d/);
     expect((await trib('check', '--help')).stdout).toContain('trib check 127.0.0.1:7000');
+  });
+
+  it('uses the temporary folder if HOME is not writable, and replaces damaged files', async () => {
+    const help = async (): Promise<string> =>
+      (await run(program, ['--help'], { env: { HOME: program, TMPDIR: dir } })).stdout;
+    expect(await help()).toContain('reshard');
+    const folder = join(dir, `trib-programs-${process.getuid?.()}`);
+    const unpacked = join(folder, readdirSync(folder)[0] ?? '');
+    writeFileSync(join(unpacked, 'dist/programs/trib.cjs'), '\0');
+    rmSync(join(unpacked, 'bin'), { recursive: true });
+    expect(await help()).toContain('reshard');
   });
 
   it('runs a cluster, whose nodes execute scripts and save their data', async () => {

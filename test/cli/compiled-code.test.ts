@@ -1,6 +1,15 @@
 /** The folder where trib keeps its compiled code. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
@@ -34,4 +43,19 @@ it('has a file for each command that ran, and none for a wrong command line', ()
   expect([exitCodeOf('check', '--wrong'), exitCodeOf('unknown')]).toEqual([2, 2]);
   const names = readdirSync(join(home, 'trib')).map((name) => name.split(`-${process.version}`)[0]);
   expect(names.sort()).toEqual(['trib', 'trib-completion']);
+});
+
+it('replaces a damaged file, and keeps an intact one', () => {
+  const folder = join(cache, 'damaged', 'trib');
+  const exitCode = (): number | null =>
+    spawnSync(process.execPath, [join(import.meta.dirname, '../../bin/run.js'), 'completion', 'bash'], {
+      env: { ...process.env, XDG_CACHE_HOME: join(folder, '..'), NODE_DISABLE_COMPILE_CACHE: '' },
+    }).status;
+  exitCode();
+  const file = join(folder, readdirSync(folder)[0] ?? '');
+  const damaged = readFileSync(file).fill(0, 16_384, 20_480);
+  writeFileSync(file, damaged);
+  expect([exitCode(), readFileSync(file).equals(damaged)]).toEqual([0, false]);
+  const { ino } = statSync(file);
+  expect([exitCode(), statSync(file).ino]).toEqual([0, ino]);
 });

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -42,6 +42,24 @@ describe('files on the command line', () => {
   ])('must be readable: %s', async (file, message) => {
     const { code, stderr } = await trib(['diff', file], { cwd: dir });
     expect([code, stderr]).toEqual([2, `${message}\n`]);
+  });
+
+  it('are refused above their size limit, also from standard input and without an end', async () => {
+    const { code, stderr } = await trib(['apply', '-'], { input: `[${'{"a":1},'.repeat(100_000)}1]` });
+    expect([code, stderr]).toEqual([
+      2,
+      'Cannot use standard input: it is not a plan, and a topology file has at most 512 KB.\n',
+    ]);
+    await expect(readNamedFile('/dev/zero')).rejects.toThrow('a topology file has at most 512 KB');
+  });
+
+  it('may be larger if they are plans', async () => {
+    const file = join(dir, 'plan.json');
+    writeFileSync(file, '{ "format": "trib-plan"'.padEnd(1_000_000));
+    expect(await readNamedFile(file, { mayBePlan: true })).toHaveLength(1_000_000);
+    await expect(readNamedFile(file)).rejects.toThrow('at most 512 KB');
+    truncateSync(file, 65 * 1024 * 1024);
+    await expect(readNamedFile(file, { mayBePlan: true })).rejects.toThrow('a plan has at most 64 MB');
   });
 
   it('have escaped control characters in errors', async () => {

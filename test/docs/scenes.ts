@@ -15,6 +15,8 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
   ['README.md', 'npm install --global ./trib-0.2.0.tgz', 'changes this machine, and needs the network'],
   ['README.md', 'npm install --save-dev ../trib/trib-0.2.0.tgz', 'needs the network'],
+  ['README.md', 'npm install --global "$(npm pack --silent git+URL)"', 'npm run test:installs runs it'],
+  ['README.md', 'npm install --save-dev git+URL', 'npm run test:installs runs it'],
   ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
   [
     'docs/local-clusters.md',

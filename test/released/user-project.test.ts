@@ -65,6 +65,21 @@ const sources = [
   },
 ];
 
+it.skipIf(skipsGit)(
+  `the line of the README installs trib globally ${sources[1]?.title}`,
+  { ...needs('time'), timeout: installTimeoutMs },
+  async ({ onTestFinished }) => {
+    const dir = mkdtempSync(join(tmpdir(), 'trib-global-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const env = { npm_config_prefix: dir, NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '' };
+    await run('sh', ['-c', `npm install --global "$(npm pack --silent ${await commit(dir)})"`], {
+      cwd: dir,
+      env,
+    });
+    expect(await run(join(dir, 'bin/trib'), ['--help'], { cwd: dir })).toContain('reshard');
+  },
+);
+
 for (const { title, create, skips } of sources)
   describe.skipIf(skips)(`a project that installed trib ${title}`, needs('time'), () => {
     const dir = mkdtempSync(join(tmpdir(), 'trib-project-'));

@@ -21,7 +21,7 @@ export async function runApply(
   if (file === undefined || others.length > 0) {
     throw new TribError('usage', 'Expected one FILE: a plan or a topology file.');
   }
-  const text = await readNamedFile(file);
+  const text = await readNamedFile(file, { mayBePlan: true });
   if (!isPlan(text)) {
     refuseFlags(
       flags.given,

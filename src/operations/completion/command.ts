@@ -23,9 +23,9 @@ export class Completion extends BareCommand {
   override async run(): Promise<void> {
     const { args } = await this.parse(Completion);
     const { completionScript } = await import('./script.ts');
+    const { loadConfig } = await import('../../cli/oclif-config.ts');
+    const { commands } = await loadConfig(this.config.options.root);
     // oclif declares fewer fields than its rows have.
-    const { Config } = await import('@oclif/core/config');
-    const { commands } = await Config.load({ root: this.config.options.root, userPlugins: false });
     const rows: readonly CommandRow[] = commands as readonly CommandRow[];
     process.stdout.write(completionScript(args.shell, rows));
   }

@@ -46,7 +46,7 @@ export async function runResume(
   if (flags.forget) {
     if (found.length === 0) throw nothingToResume([]);
     if (seeds.length === 0 && found.length > 1) throw severalPlans(found, session);
-    for (const { file } of found) journal.remove(file);
+    for (const { file } of found) journal.forget(file);
     const deleted = found.map(({ plan }) => plan.operation);
     session.write(
       session.mode === 'human'

@@ -1,0 +1,66 @@
+/**
+ * Keeps a command running when its output fails, because the error would end the process in the middle of a change.
+ * Also keeps standard output and standard error in order.
+ */
+import { fstatSync, writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
+import { exitCodes } from '../core/errors.ts';
+import { reasonOf } from '../core/file-errors.ts';
+
+const STDOUT = 1;
+const STDERR = 2;
+
+let lostOutput: Error | undefined;
+let isOutputTheResult = true;
+
+/** Call it once, before any output. */
+export function guardStreams(): void {
+  const { stdin, stdout, stderr } = process;
+  // oclif's listener throws every error except EPIPE.
+  stdout.removeAllListeners('error');
+  // Pipes and terminals fail when their reader has left, as with `| head`. That needs no report.
+  for (const stream of [stdin, stdout, stderr]) stream.on('error', () => {});
+  if (!(stdout instanceof Socket)) recordFileErrors(stdout);
+}
+
+/** Node.js ignores a short write to a file, so a disk that fills up would truncate the output in silence. */
+function recordFileErrors(stdout: Writable): void {
+  stdout._write = (chunk: Buffer, _encoding, done) => {
+    try {
+      writeFileSync(STDOUT, chunk);
+    } catch (error) {
+      lostOutput ??= error as Error;
+      return done(lostOutput);
+    }
+    done();
+  };
+}
+
+/** Lost output no longer fails the command: a script must not repeat a change because its log is incomplete. */
+export function tolerateLostOutput(): void {
+  isOutputTheResult = false;
+}
+
+/** Writes to standard error. With `2>&1`, the text comes after all output so far, even if the reader is slow. */
+export function writeError(text: string): void {
+  const { stdout, stderr } = process;
+  stdout.uncork();
+  (stdout.writableLength > 0 && areStreamsJoined() ? stdout : stderr).write(text);
+}
+
+function areStreamsJoined(): boolean {
+  const [out, err] = [fstatSync(STDOUT), fstatSync(STDERR)];
+  return out.ino !== 0 && out.ino === err.ino && out.dev === err.dev;
+}
+
+/** Exits when all output is written, without waiting for idle timers. */
+export function exitAfterOutput(): void {
+  process.stdout.write('', () => {
+    if (lostOutput !== undefined) {
+      process.stderr.write(`Cannot write the output: ${reasonOf(lostOutput)}.\n`);
+      if (isOutputTheResult) process.exitCode ||= exitCodes.failed;
+    }
+    process.stderr.write('', () => process.exit());
+  });
+}
