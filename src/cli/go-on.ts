@@ -35,5 +35,7 @@ export function goOnCommand(
 ): string {
   const command =
     planFile === undefined ? `${journalCommand} ${formatAddress(plan.seed)}` : `apply ${shellWord(planFile)}`;
-  return ['trib', command, '--yes', ...accessWords.map(shellWord)].join(' ');
+  // The command may contain secrets.
+  const exec = plan.operation === 'restart' ? ['--exec COMMAND'] : [];
+  return ['trib', command, '--yes', ...accessWords.map(shellWord), ...exec].join(' ');
 }

@@ -26,6 +26,7 @@ export class Interrupts {
   #savesFiles = false;
   #migratesAtomically = false;
   #failsOver = false;
+  #restarts = false;
   #exitCode: number | undefined;
 
   constructor(options: InterruptsOptions) {
@@ -49,6 +50,7 @@ export class Interrupts {
 
   saw(event: TribEvent): void {
     if (event.type === 'step-started') this.#changing = true;
+    if (event.type === 'planned') this.#restarts = event.plan.operation === 'restart';
     if (event.type === 'failover-started') this.#failsOver = true;
     // An interrupted backup is removed, not finished.
     if (event.type === 'file-started') this.#savesFiles = true;
@@ -74,6 +76,8 @@ export class Interrupts {
   }
 
   #whatFollows(): string {
+    if (this.#restarts)
+      return 'Finishing the node in progress.\nPress Ctrl-C again to exit at once; a command that has started keeps running.';
     if (this.#savesFiles)
       return 'Stopping and removing the unfinished backup.\nPress Ctrl-C again to exit at once and leave partial files.';
     if (this.#failsOver)
@@ -84,6 +88,7 @@ export class Interrupts {
   }
 
   #whatIsLeft(): string {
+    if (this.#restarts) return 'Stopped. A node may still be restarting.';
     if (this.#savesFiles)
       return 'Stopped. Partial files are left; the next backup to the same folder removes them.';
     if (this.#failsOver) return 'Stopped. See the replica-priority of each replica: trib nodes shows it.';

@@ -101,13 +101,15 @@ export class Journal {
     );
   }
 
-  /** Removes older plans that move some of the same slots: the new plan supersedes them. */
+  /** Removes older plans that move some of the same slots, or restart the same nodes: the new plan supersedes them. */
   #removeReplaced(file: string, plan: Plan): void {
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {
       // Keep it: it restores settings that it changed on replicas.
       if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
-      if ([...slotsOfPlan(other.plan)].some((slot) => slots.has(slot))) this.remove(other.file);
+      const bothRestart = plan.operation === 'restart' && other.plan.operation === 'restart';
+      if (bothRestart || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot)))
+        this.remove(other.file);
     }
   }
 

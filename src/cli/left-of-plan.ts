@@ -1,10 +1,12 @@
 /**
  * Compares an unfinished plan with the cluster: what is left to do, and whether other slots have moved since. Pure.
  */
+
 import { slotsInDoubt } from '../cluster/slot-facts.ts';
 import { nodeById, slotOwners, type Topology } from '../cluster/topology.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { restartedNode } from '../plan/steps/restart.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
 
 export interface Left {
@@ -69,6 +71,10 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
       return topology.nodes.length > 1 && nodeById(topology, step.node.id) !== undefined;
     case 'replicate':
       return nodeById(topology, step.node.id)?.masterId === step.master.id;
+    case 'restart':
+      return restartedNode(step, topology) !== undefined;
+    case 'fail-back':
+      return nodeById(topology, step.node.id)?.role === 'master';
     case 'failover':
       return nodeById(topology, step.replica.id)?.role === 'master';
     default:

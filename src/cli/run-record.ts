@@ -56,6 +56,10 @@ export class RunRecord {
       case 'step-finished':
         this.#finishedSteps.add(event.index);
         break;
+      case 'node-restarted':
+        // The seed may lose its address in its own restart; this node keeps the one that it has now.
+        if (this.#plan !== undefined) this.#plan = { ...this.#plan, seed: event.node };
+        break;
       case 'slot-moved':
         this.#moved.add(event.slot);
         break;

@@ -137,6 +137,7 @@ function changedBy(step: Step, topology: Topology): string[] {
     case 'replicate':
     case 'release':
     case 'reset':
+    case 'restart':
       return [step.node.id];
     default:
       return [];

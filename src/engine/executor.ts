@@ -33,6 +33,8 @@ import { replicaFailover } from '../steps/replica-failover.ts';
 import { replicaMigration } from '../steps/replica-migration.ts';
 import { replicate } from '../steps/replicate.ts';
 import { reset } from '../steps/reset.ts';
+import { failBack } from '../steps/restart/roles.ts';
+import { restart } from '../steps/restart/run.ts';
 import { loadFunctions } from '../steps/restore-files/load-functions.ts';
 import { restoreFiles } from '../steps/restore-files/run.ts';
 import { rollBack } from '../steps/roll-back.ts';
@@ -88,6 +90,7 @@ function groupAt(pieces: readonly Piece[], start: number): Piece[] {
   const kind = pieces[start]?.step.kind;
   // It changes the claims of a master that may be the bystander of the next one.
   if (kind === 'roll-back') return pieces.slice(start, start + 1);
+  if (kind === 'restart' || kind === 'fail-back') return pieces.slice(start, start + 1);
   let end = start;
   while (end < pieces.length && pieces[end]?.step.kind === kind) end++;
   return pieces.slice(start, end);
@@ -213,6 +216,8 @@ const runners: {
   reconnect,
   release,
   reset,
+  restart,
+  'fail-back': failBack,
   'set-node-timeout': setNodeTimeout,
   'wait-replica-sync': waitReplicaSync,
   'open-slots': openSlotsBetween,

@@ -17,6 +17,7 @@ import { execute } from './executor.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
+import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
 import { verify, withLosses } from './verify/verify.ts';
@@ -35,6 +36,7 @@ export async function* runPlan(
 ): AsyncGenerator<TribEvent, Finished> {
   const tally = new Tally(given, tools.clock);
   const isDry = options.dryRun === true;
+  if (!isDry) requireRestartMeans(given, options);
   // Spares the operator a question whose answer the claim would overrule.
   if (!isDry && given.operation !== 'fix' && countMovedSlots(given) > 0)
     await refuseBesideJobs(tools, topology);
@@ -67,7 +69,8 @@ export async function* runPlan(
     }
     yield* save(plan, options);
 
-    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards }));
+    const restarts = restartsOf(plan, present.topology, inspector, options);
+    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards, restarts }));
 
     const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
     if (failure !== undefined) throw failure;

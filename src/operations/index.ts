@@ -20,6 +20,7 @@ export { Pace as pace } from './pace/command.ts';
 export { Rebalance as rebalance } from './rebalance/command.ts';
 export { ReplaceNode as 'replace-node' } from './replace-node/command.ts';
 export { Reshard as reshard } from './reshard/command.ts';
+export { Restart as restart } from './restart/command.ts';
 export { Restore as restore } from './restore/command.ts';
 export { Resume as resume } from './resume/command.ts';
 export { SetTimeout as 'set-timeout' } from './set-timeout/command.ts';

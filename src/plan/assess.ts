@@ -23,6 +23,11 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
   if (missing.length > 0) {
     return missing.map((node) => `Node ${node.id.slice(0, 8)} no longer answers at ${nameOfRef(node)}.`);
   }
+  if (
+    plan.operation === 'restart' &&
+    nodesInPlan(plan).every(({ id }) => nodeById(topology, id) === undefined)
+  )
+    return [`No node of the plan is in the cluster of ${formatAddress(topology.seed)}.`];
   const settled = slotsSettledIn(plan.steps);
   const reasons = [
     ...plan.steps.flatMap((step) => kindOf(step).whyNot(withoutSlots(step, settled), topology)),

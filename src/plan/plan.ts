@@ -91,6 +91,7 @@ export const planOperations = [
   'drain',
   'replace-node',
   'failover',
+  'restart',
   'set-timeout',
   'fix',
   'restore',

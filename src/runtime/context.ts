@@ -8,6 +8,7 @@ import type { Credentials } from '../protocol/text/addresses.ts';
 import type { TribEvent } from './events.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Pace } from './pace.ts';
+import type { Restarts } from './restarts.ts';
 
 export interface StepContext {
   readonly pool: ClientPool;
@@ -20,9 +21,10 @@ export interface StepContext {
   readonly turn?: Turn | undefined;
   /** Limits the speed of all moves together; may change while they run. */
   readonly pace?: Pace | undefined;
-  /** These two are missing only if a step runs outside a plan. */
+  /** These three are missing only if a step runs outside a plan. */
   readonly guards?: Guards | undefined;
   readonly failovers?: Failovers | undefined;
+  readonly restarts?: Restarts | undefined;
   /** Credentials for the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;
   /** How long nodes may take to know each other, to agree and to serve clients. */

@@ -65,6 +65,14 @@ export type TribEvent =
       readonly target: Address;
       readonly keys: number;
     }
+  /** A node has a new run ID, has loaded its data and is in sync. `server`: "Redis 8.8.0". */
+  | {
+      readonly type: 'node-restarted';
+      readonly id: string;
+      readonly node: Address;
+      readonly server: string;
+      readonly keys: number;
+    }
   /** A temporary failure occurred; the command is repeated. */
   | { readonly type: 'retrying'; readonly node: Address; readonly reason: string }
   /** The speed limits of the moves changed, from this terminal or another. null: no limit. */

@@ -11,8 +11,9 @@ import type { Address, Credentials } from '../protocol/text/addresses.ts';
 import { defaultJoinTimeoutMs, type StepContext } from './context.ts';
 import type { Job } from './jobs/job.ts';
 import type { Pace } from './pace.ts';
+import type { RestartMeans } from './restarts.ts';
 
-export interface OperationOptions extends SafetyOptions {
+export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly credentials?: Credentials | undefined;
   /** Credentials of the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;

@@ -17,6 +17,7 @@ export class JsonView implements View {
   readonly #replies: unknown[] = [];
   readonly #notes: unknown[] = [];
   readonly #differing: unknown[] = [];
+  readonly #restarted: unknown[] = [];
   #movesSlots = false;
   readonly #output: Output;
   readonly #files: unknown[] = [];
@@ -86,6 +87,9 @@ export class JsonView implements View {
         this.#document['keys'] = keys;
         break;
       }
+      case 'node-restarted':
+        this.#restarted.push({ id: event.id, ...event.node, server: event.server, keys: event.keys });
+        break;
       case 'note':
         this.#notes.push({ severity: event.severity, message: event.message });
         break;
@@ -122,6 +126,7 @@ export class JsonView implements View {
   #end({ ok, operation, outcome, slots, keys, tookMs }: Finished): void {
     if (this.#replies.length > 0) this.#document['replies'] = this.#replies;
     if (this.#files.length > 0) this.#document['files'] = this.#files;
+    if (this.#restarted.length > 0) this.#document['restarted'] = this.#restarted;
     if (this.#notes.length > 0) this.#document['notes'] = this.#notes;
     if (this.#differing.length > 0) this.#document['differing'] = this.#differing;
     const moved = this.#movesSlots || this.#output.countsMoves ? { slots, keys } : {};

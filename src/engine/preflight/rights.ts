@@ -1,5 +1,5 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
-import type { Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -48,6 +48,11 @@ function needsOfStep(step: Step, topology: Topology): Need[] {
       return on([step.node], 'cluster|replicate', 'cluster|failover');
     case 'failover':
       return on(nodes, 'cluster|failover');
+    case 'fail-back':
+      return on(
+        [step.node, ...step.replicas].flatMap(({ id }) => nodeById(topology, id) ?? []),
+        'cluster|failover',
+      );
     case 'forget':
       return on(step.nodes, 'cluster|forget');
     case 'release':

@@ -32,17 +32,27 @@ export function* preflight(
   facts: Facts,
   approved?: readonly RuleResult[],
 ): Generator<TribEvent, RuleResult[]> {
-  const results = rules.flatMap((rule) => resultsOf(rule, facts));
+  const results = judge(facts);
   const isNew = ({ rule, outcome }: RuleResult): boolean =>
     approved?.some((other) => other.rule === rule && other.outcome === outcome) !== true;
   if (approved === undefined || results.some((result) => result.outcome !== 'passed' && isNew(result)))
     yield { type: 'preflight', results, memory: estimateMemory(facts) };
+  refuseObjections(results, 'Nothing was changed.');
+  return results;
+}
+
+export function judge(facts: Facts): RuleResult[] {
+  return rules.flatMap((rule) => resultsOf(rule, facts));
+}
+
+/** Throws a TribError if a rule has refused. `effect`: the sentence before the remedies. */
+export function refuseObjections(results: readonly RuleResult[], effect: string): void {
   const refusals = results.filter(({ outcome }) => outcome === 'refused');
-  if (refusals.length === 0) return results;
+  if (refusals.length === 0) return;
   const code = rules.find(({ name }) => name === refusals[0]?.rule)?.code ?? 'unsafe';
   const remedies = new Set(refusals.flatMap(({ remedy }) => remedy ?? []));
   throw new TribError(code, refusals.map(({ message }) => message).join('\n'), {
-    hint: `Nothing was changed. ${[...remedies].join('\n')}`,
+    hint: `${effect} ${[...remedies].join('\n')}`,
   });
 }
 

@@ -4,17 +4,19 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import type { Unfinished } from '../../cli/journal.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { readNamedFile } from '../../cli/named-file.ts';
+import { type RestartFlags, restartFlags } from '../../cli/restart-flags.ts';
 import type { OpenSession, Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
+import { restartMeansOf } from '../restart/exec.ts';
 import { type ApplyFlags, runApplyTopology } from '../topology/cli.ts';
 import { outputOf } from './lines.ts';
 import { apply } from './run.ts';
 
 export async function runApply(
   words: readonly string[],
-  flags: ApplyFlags & { readonly given: ReadonlySet<string> },
+  flags: ApplyFlags & RestartFlags & { readonly given: ReadonlySet<string> },
   openSession: OpenSession,
 ): Promise<void> {
   const [file, ...others] = words;
@@ -25,7 +27,7 @@ export async function runApply(
   if (!isPlan(text)) {
     refuseFlags(
       flags.given,
-      Object.keys(sourceFlags),
+      Object.keys({ ...sourceFlags, ...restartFlags }),
       `--FLAG only works with plans, and ${file} is a topology file`,
     );
     await runApplyTopology(file, text, flags, openSession);
@@ -51,12 +53,18 @@ function isPlan(text: string): boolean {
 /** Runs the unfinished steps of a plan. */
 export async function applyPlan(
   { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
-  flags: ChangeFlags,
+  flags: ChangeFlags & RestartFlags,
   session: Session,
 ): Promise<void> {
+  if (plan.operation !== 'restart' && (flags.exec ?? flags['restart-timeout']) !== undefined)
+    throw new TribError(
+      'usage',
+      `--exec and --restart-timeout only work with the plan of a restart, not of ${plan.operation}.`,
+    );
+  const means = restartMeansOf(flags);
   await runChange(
     session,
     { output: await outputOf(plan), planOrigin: file, flags, question: 'Do you want to run this plan?' },
-    (options) => apply({ ...options, plan }),
+    (options) => apply({ ...options, ...means, plan }),
   );
 }

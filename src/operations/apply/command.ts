@@ -4,6 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
+import { restartFlags } from '../../cli/restart-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
 export class Apply extends TribCommand {
@@ -27,6 +28,7 @@ export class Apply extends TribCommand {
     ...dataLossFlags,
     ...planFlags,
     ...sourceFlags,
+    ...restartFlags,
   };
 
   override async run(): Promise<void> {

@@ -14,12 +14,16 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   rebalance: () => import('../rebalance/lines.ts'),
   'replace-node': () => import('../replace-node/lines.ts'),
   reshard: () => import('../reshard/lines.ts'),
+  restart: () => import('../restart/lines.ts'),
   restore: () => import('../restore/lines.ts'),
   'set-timeout': () => import('../set-timeout/lines.ts'),
   topology: () => import('../topology/lines.ts'),
 };
 
 export async function outputOf({ operation }: Plan): Promise<Output> {
-  const { terminal, countsMoves = false } = (await outputs[operation]()).output;
+  const { output } = await outputs[operation]();
+  // Its lines depend only on the plan.
+  if (operation === 'restart') return output;
+  const { terminal, countsMoves = false } = output;
   return { terminal: { ...terminal, event: () => undefined, showsRemaining: true }, countsMoves };
 }

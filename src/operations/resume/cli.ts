@@ -8,6 +8,7 @@ import type { ChangeFlags } from '../../cli/change.ts';
 import { approvesAll } from '../../cli/environment.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
+import type { RestartFlags } from '../../cli/restart-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession, Session } from '../../cli/session.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
@@ -34,7 +35,7 @@ interface Candidate extends Unfinished {
 
 export async function runResume(
   words: readonly string[],
-  flags: ChangeFlags & { readonly forget: boolean },
+  flags: ChangeFlags & RestartFlags & { readonly forget: boolean },
   openSession: OpenSession,
 ): Promise<void> {
   const journal = new Journal();
@@ -145,14 +146,17 @@ function nameOf({ plan, begunMs }: Unfinished): string {
 function isDone({ plan, left }: Candidate): boolean {
   // These steps restore settings, and the cluster does not show whether that is done.
   const setsBack = plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'replica-migration');
-  return left?.steps === 0 && !setsBack;
+  // A node with a new run ID may still be loading, or have lost its keys.
+  return left?.steps === 0 && !setsBack && plan.operation !== 'restart';
 }
 
 function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
   if (topology === undefined) return { ...entry, left: undefined, hasChanged: false };
   const now = unmovedSlots(entry.plan, topology);
   const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();
-  return { ...entry, left: leftOf(followFailovers(entry.plan, topology), topology), hasChanged };
+  // Restarted nodes may have left all addresses of the plan.
+  const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
+  return { ...entry, plan, left: leftOf(followFailovers(plan, topology), topology), hasChanged };
 }
 
 /** Plans for the cluster, matched by node ID, since addresses may be reused. */

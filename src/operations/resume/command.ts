@@ -3,6 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
+import { restartFlags } from '../../cli/restart-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 
 export class Resume extends TribCommand {
@@ -22,6 +23,7 @@ export class Resume extends TribCommand {
     ...dataLossFlags,
     ...changeFlags,
     ...sourceFlags,
+    ...restartFlags,
     forget: boolean({
       summary: 'Delete the unfinished plans and leave the cluster as it is.',
       exclusive: ['dry-run', 'join-timeout'],

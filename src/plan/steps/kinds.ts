@@ -20,6 +20,7 @@ import { replicaFailoverKind } from './replica-failover.ts';
 import { replicaMigrationKind } from './replica-migration.ts';
 import { replicateKind } from './replicate.ts';
 import { resetKind } from './reset.ts';
+import { failBackKind, restartKind } from './restart.ts';
 import { loadFunctionsKind, restoreFilesKind } from './restore-files.ts';
 import { rollBackKind } from './roll-back.ts';
 import { setConfigEpochKind } from './set-config-epoch.ts';
@@ -52,6 +53,8 @@ const stepKinds = {
   reconnect: reconnectKind,
   release: releaseKind,
   reset: resetKind,
+  restart: restartKind,
+  'fail-back': failBackKind,
   'set-node-timeout': setNodeTimeoutKind,
   'wait-replica-sync': waitReplicaSyncKind,
   'open-slots': openSlotsKind,

@@ -1,0 +1,20 @@
+/** Flags of the commands that can run a rolling restart. */
+import { string } from '@oclif/core/flags';
+import { seconds } from './flags.ts';
+
+export interface RestartFlags {
+  readonly exec?: string | undefined;
+  readonly 'restart-timeout'?: number | undefined;
+}
+
+export const restartFlags = {
+  exec: string({
+    summary: 'Shell command that restarts the node in $TRIB_NODE_HOST, $TRIB_NODE_PORT and $TRIB_NODE_ID.',
+    helpValue: 'COMMAND',
+  }),
+  'restart-timeout': seconds({
+    summary: 'Maximum time for that command, and for a node to return and catch up; 5m by default.',
+    min: 0.001,
+    max: 86_400,
+  }),
+};

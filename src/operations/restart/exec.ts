@@ -1,0 +1,76 @@
+/**
+ * Runs the command of --exec. It has a session of its own and writes to a file, not a pipe, so that neither Ctrl-C nor the
+ * end of trib stops it between the stop and the start of a node.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { Journal } from '../../cli/journal.ts';
+import type { RestartFlags } from '../../cli/restart-flags.ts';
+import { TribError } from '../../core/errors.ts';
+import { passwordVariables } from '../../core/password-variables.ts';
+import type { NodeToRestart, RestartMeans } from '../../runtime/restarts.ts';
+import { OutputTail } from './output-tail.ts';
+import { PendingFiles } from './pending-files.ts';
+
+/** Throws a TribError ("usage") for an empty command. */
+export function restartMeansOf(flags: RestartFlags): RestartMeans {
+  const command = flags.exec;
+  if (command === undefined) return {};
+  if (command.trim() === '')
+    throw new TribError('usage', '--exec is empty; it takes the command that restarts a node.');
+  const pending = new PendingFiles(new Journal().dir);
+  const timeout = flags['restart-timeout'];
+  return {
+    restartNode: (node, signal) => exec(command, node, pending, signal),
+    restartTimeoutMs: timeout === undefined ? undefined : Math.round(timeout * 1000),
+    pendingRestarts: pending,
+  };
+}
+
+async function exec(
+  command: string,
+  node: NodeToRestart,
+  pending: PendingFiles,
+  signal: AbortSignal,
+): Promise<void> {
+  const env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !passwordVariables.includes(name))),
+    TRIB_NODE_HOST: node.host,
+    TRIB_NODE_PORT: String(node.port),
+    TRIB_NODE_ID: node.id,
+  };
+  const output = new OutputTail();
+  try {
+    // trib may be killed before it knows the process ID.
+    pending.add(node, undefined);
+    const file = output.file ?? 'ignore';
+    const child = spawn(command, {
+      shell: true,
+      detached: true,
+      windowsHide: true,
+      env,
+      stdio: ['ignore', file, file],
+    });
+    pending.add(node, child.pid);
+    signal.addEventListener('abort', () => terminate(child));
+    const [code, killedBy] = await once(child, 'exit', { signal });
+    if (code === 0) return;
+    const lines = output.lastLines().map((line) => `\n  ${line}`);
+    throw new Error(
+      `${code === null ? `it was ended by ${killedBy}` : `exit code ${code}`}.${lines.join('')}`,
+    );
+  } finally {
+    output.close();
+  }
+}
+
+/** Signals the children of the shell too. The next run waits for a command that ignores the signal. */
+function terminate(child: ChildProcess): void {
+  child.unref();
+  try {
+    if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
+  } catch {
+    // Windows has no process groups.
+    child.on('error', () => {}).kill();
+  }
+}

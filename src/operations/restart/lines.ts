@@ -1,0 +1,38 @@
+/** Output of `trib restart`. */
+import type { Output } from '../../cli/views/output.ts';
+import { closing } from '../../cli/views/plan-lines.ts';
+import { counted } from '../../core/counted.ts';
+import { nameOfRef, type Step } from '../../plan/plan.ts';
+import { restartedNode } from '../../plan/steps/restart.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+
+export const output: Output = {
+  pipe: {
+    event: (event) => (event.type === 'node-restarted' ? [backLine(event)] : []),
+    finished: closing('All nodes were restarted.'),
+  },
+  terminal: {
+    preview({ steps }, topology) {
+      const done = steps.flatMap((step) =>
+        step.kind === 'restart' && restartedNode(step, topology) ? [nameOfRef(step.node)] : [],
+      );
+      return {
+        heading: `Restart ${nodesIn(steps)}, one at a time`,
+        steps: 'always',
+        notes: done.length === 0 ? [] : [`Already restarted, and only checked: ${done.join(', ')}.`],
+      };
+    },
+    event: (event, { paint, signs }) =>
+      event.type === 'node-restarted' ? [`${paint('green', signs.done)} ${backLine(event)}`] : undefined,
+    ending: (_, steps) => `Restarted ${nodesIn(steps)} in`,
+  },
+};
+
+function nodesIn(steps: readonly Step[]): string {
+  return counted(steps.filter(({ kind }) => kind === 'restart').length, 'node');
+}
+
+function backLine({ node, server, keys }: TribEvent & { type: 'node-restarted' }): string {
+  return `${formatAddress(node)} is back: ${server}, ${counted(keys, 'key')}`;
+}

@@ -1,0 +1,69 @@
+/**
+ * Plans a rolling restart: all replicas, all masters, then the failovers that restore the roles. In this order a node only
+ * has to load the snapshot of the same or an older version, and each candidate has forgotten its earlier elections. Pure.
+ */
+
+import { seedsOf } from '../../cluster/remedy.ts';
+import {
+  type AcceptedRisks,
+  blockingFindings,
+  downtimeOf,
+  lastingKeys,
+  refuseRisks,
+  whyUnsteady,
+} from '../../cluster/restart-risks.ts';
+import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+
+/** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
+export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainPlan {
+  refuseUnsteady(topology);
+  const nodes = inOrder(topology);
+  refuseRisks(topology, nodes, accepted);
+  const masters = nodes.filter(({ role }) => role === 'master');
+  const replaced = masters.filter(
+    ({ id, slotCount }) => slotCount > 0 && replicasOf(topology, id).length > 0,
+  );
+  const restarts = [...nodes.filter(({ role }) => role === 'replica'), ...masters].map(
+    (node): Step => ({
+      kind: 'restart',
+      node: refTo(node),
+      runId: runIdOf(node),
+      keys: lastingKeys(node),
+      handsOver: replaced.includes(node),
+      downtime: downtimeOf(topology, node) !== undefined,
+    }),
+  );
+  const failBacks = replaced.map(
+    (node): Step => ({
+      kind: 'fail-back',
+      node: refTo(node),
+      replicas: replicasOf(topology, node.id).map(refTo),
+    }),
+  );
+  return {
+    version: PLAN_VERSION,
+    operation: 'restart',
+    seed: topology.seed,
+    options: defaultMoveOptions,
+    steps: [...restarts, ...failBacks],
+  };
+}
+
+function refuseUnsteady(topology: Topology): void {
+  const reason = whyUnsteady(topology);
+  if (reason === undefined) return;
+  const cure = blockingFindings(topology)[0]?.cure ?? `See \`trib check ${seedsOf(topology)}\`.`;
+  throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
+    hint: `${reason}.\n${cure}`,
+  });
+}
+
+function runIdOf(node: ClusterNode): string {
+  if (node.view?.runId !== undefined) return node.view.runId;
+  throw new TribError(
+    'unsafe',
+    `${nameOfNode(node)} reports no run_id, so its restart could not be confirmed.`,
+  );
+}

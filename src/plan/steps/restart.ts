@@ -1,0 +1,51 @@
+/**
+ * Plans the steps of a rolling restart. They find their node by ID and decide by its present role, since addresses and
+ * roles change while they run. How a node is restarted is never part of a plan.
+ */
+import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+
+export interface Restart {
+  readonly kind: 'restart';
+  readonly node: NodeRef;
+  /** The run ID when the plan was made. A node that reports another has been restarted. */
+  readonly runId: string;
+  /** Its keys without a time to live when the plan was made. */
+  readonly keys: number;
+  /** It was a master with slots and replicas when the plan was made. */
+  readonly handsOver: boolean;
+  /** The operator has accepted that clients of its shard get errors meanwhile. */
+  readonly downtime: boolean;
+}
+
+/** Makes a node the master of its shard again. */
+export interface FailBack {
+  readonly kind: 'fail-back';
+  readonly node: NodeRef;
+  /** The other members of the shard. */
+  readonly replicas: readonly NodeRef[];
+}
+
+/** A node that is restarting does not answer, so the steps wait for their node instead of requiring it. */
+function needs({ node }: Restart | FailBack, topology: Topology): NodeRef[] {
+  return isBlank(topology) ? [node] : [];
+}
+
+export const restartKind: StepKind<Restart> = {
+  describe: ({ node, handsOver, downtime }) =>
+    `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,
+  needs,
+  whyNot: () => [],
+};
+
+export const failBackKind: StepKind<FailBack> = {
+  describe: ({ node }) => `make ${nameOfRef(node)} a master again`,
+  needs,
+  whyNot: () => [],
+};
+
+/** The node, if it answers with a new run ID. */
+export function restartedNode({ node, runId }: Restart, topology: Topology): ClusterNode | undefined {
+  const found = nodeById(topology, node.id);
+  return found?.view !== undefined && found.view.runId !== runId ? found : undefined;
+}

@@ -1,0 +1,150 @@
+/** Surveys a cluster repeatedly while one of its nodes restarts. Follows nodes to new addresses by their IDs. */
+import type { ClientPool } from '../../client/pool.ts';
+import { whyBehind } from '../../cluster/readiness.ts';
+import {
+  answeringNodes,
+  type ClusterNode,
+  hasAddress,
+  nameOfNode,
+  nodeById,
+  type Topology,
+} from '../../cluster/topology.ts';
+import { delay } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import type { NodeRef } from '../../plan/plan.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { poll, type StepContext } from '../../runtime/context.ts';
+import { defaultRestartTimeoutMs, type Restarts } from '../../runtime/restarts.ts';
+import { survey } from '../../survey/survey.ts';
+
+/** Additional pause between two surveys, so that waiting does not load a large cluster. */
+const pausePerNodeMs = 5;
+
+/** Returns the reason to keep waiting, without a full stop. */
+type Condition = (topology: Topology, elapsedMs: number) => string | undefined;
+
+export class Observer {
+  readonly restarts: Restarts;
+  readonly timeoutMs: number;
+  readonly #id: string;
+  readonly #pool: ClientPool;
+  #address: Address;
+  #context: StepContext;
+  /** The offset that a replica must reach: that of its master when it was first seen connected to it. */
+  readonly #goals = new Map<string, number | undefined>();
+
+  constructor({ id, address }: NodeRef, context: StepContext) {
+    if (context.restarts === undefined) throw new Error('A restart only runs as part of a plan.');
+    this.restarts = context.restarts;
+    this.timeoutMs = context.restarts.restartTimeoutMs ?? defaultRestartTimeoutMs;
+    this.#id = id;
+    this.#address = address;
+    this.#context = context;
+    this.#pool = context.pool.impatient();
+  }
+
+  get context(): StepContext {
+    return this.#context;
+  }
+
+  get topology(): Topology {
+    return this.restarts.topology;
+  }
+
+  /** The node in the latest survey. Throws a TribError if it is no member. */
+  get node(): ClusterNode {
+    const node = nodeById(this.topology, this.#id);
+    if (node === undefined) throw new TribError('failed', `${this.name} has left the cluster.`);
+    return node;
+  }
+
+  /** The last address at which the node answered. */
+  get name(): string {
+    return formatAddress(this.#address);
+  }
+
+  /** The command that explains the state of the cluster. */
+  get checkCommand(): string {
+    return `\`trib check ${nameOfNode(answeringNodes(this.topology)[0] ?? this.node)}\``;
+  }
+
+  /** From now on, the step is finished even if the operator interrupts. */
+  ignoreInterrupts(): void {
+    this.#context = { ...this.#context, signal: undefined };
+  }
+
+  warn(message: string): void {
+    this.#context.emit({ type: 'note', severity: 'warning', message });
+  }
+
+  /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
+  async until(condition: Condition, failure: string, hint = ''): Promise<void> {
+    const { clock, emit } = this.#context;
+    await poll(
+      { ...this.#context, joinTimeoutMs: this.timeoutMs },
+      async (elapsedMs) => {
+        const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
+        if (reason === undefined) return undefined;
+        emit({ type: 'waiting', missing: 1, example: reason });
+        await delay(clock, this.topology.nodes.length * pausePerNodeMs);
+        return reason;
+      },
+      (reason) =>
+        new TribError('timeout', `${failure}: ${reason}.`, {
+          hint: `${hint} See ${this.checkCommand}. To wait longer, raise --restart-timeout.`.trim(),
+        }),
+    );
+  }
+
+  /** Undefined for a master, and for a replica that has caught up. */
+  whyBehind(replica: ClusterNode): string | undefined {
+    const { view, masterId } = replica;
+    if (masterId === undefined) return undefined;
+    const pair = `${view?.runId} ${masterId}`;
+    if (view?.masterLinkUp !== true) this.#goals.delete(pair);
+    else if (this.#goals.get(pair) === undefined)
+      this.#goals.set(pair, nodeById(this.topology, masterId)?.view?.replication.offset);
+    const reason = whyBehind(view, masterId, this.#goals.get(pair));
+    return reason && `${nameOfNode(replica)} is not in sync: ${reason}`;
+  }
+
+  close(): void {
+    this.#pool.close();
+  }
+
+  /** Returns the reason if the cluster cannot be surveyed. */
+  async #survey(): Promise<string | undefined> {
+    const known = this.topology;
+    // The first seed comes late, since it may be the name of a service that leads to any node.
+    const others = known.nodes.filter((node) => node.id !== this.#id && hasAddress(node)).reverse();
+    const seeds = [...others.map(({ address }) => address), this.#address];
+    try {
+      const found = await survey(this.#pool, seeds, { settings: true, migrations: true, reportDenied: true });
+      if (found.nodes.every(({ id }) => nodeById(known, id) === undefined))
+        return `${formatAddress(found.seed)} is not a node of this cluster any more`;
+      this.restarts.topology = found;
+      const node = nodeById(found, this.#id);
+      if (node?.view !== undefined) this.#address = node.address;
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof TribError)) throw error;
+      return error.message.replace(/\.$/, '');
+    }
+  }
+}
+
+/** Runs a step about one node, unless the operator has removed that node since the plan was made. */
+export async function observing(
+  node: NodeRef,
+  context: StepContext,
+  work: (observer: Observer) => Promise<'done' | 'already'>,
+): Promise<'done' | 'already'> {
+  const observer = new Observer(node, context);
+  try {
+    if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);
+    observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
+    return 'already';
+  } finally {
+    observer.close();
+  }
+}

@@ -1,0 +1,83 @@
+/** Hands the slots of a master to a replica before its restart, and back at the end. */
+import { whyUnsteady } from '../../cluster/restart-risks.ts';
+import { type ClusterNode, nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { refTo } from '../../plan/plan.ts';
+import type { Failover } from '../../plan/steps/failover.ts';
+import type { FailBack } from '../../plan/steps/restart.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { failover } from '../failover/run.ts';
+import { type Observer, observing } from './observer.ts';
+
+/**
+ * A master that sees an unassigned slot within 2 s of its start replies CLUSTERDOWN for the rest of that time, and the
+ * uptime is rounded. Source: Redis cluster.c CLUSTER_WRITABLE_DELAY.
+ */
+const minUptimeSeconds = 3;
+
+/** Why a replica should not take over yet. */
+export function whyUnfit(replica: ClusterNode, observer: Observer): string | undefined {
+  const { isBundled, uptimeSeconds = minUptimeSeconds } = replica.view ?? {};
+  const isYoung = !isBundled && uptimeSeconds < minUptimeSeconds;
+  return observer.whyBehind(replica) ?? (isYoung ? `${nameOfNode(replica)} has just started` : undefined);
+}
+
+/** Promotes one of the replicas that are fit, if possible one that the operator has not barred from elections. */
+export async function handOver(observer: Observer): Promise<void> {
+  const { node, topology, context } = observer;
+  const fit = replicasOf(topology, node.id).filter((replica) => whyUnfit(replica, observer) === undefined);
+  const setting = 'cluster-replica-no-failover';
+  const settings = await Promise.all(
+    fit.map(({ address }) => askSettings(context.pool.at(address), [setting])),
+  );
+  const successor = fit.find((_, index) => settings[index]?.get(setting) !== 'yes') ?? fit[0];
+  if (successor !== undefined) await promote(successor, node, observer);
+}
+
+export function failBack(step: FailBack, context: StepContext): Promise<'done' | 'already'> {
+  return observing(step.node, context, async (observer) => {
+    await observer.until(
+      (topology) => whyUnsteady(topology) ?? whyUnfit(observer.node, observer),
+      `${observer.name} cannot become a master again`,
+    );
+    const master = nodeById(observer.topology, observer.node.masterId ?? '');
+    const isInShard =
+      master !== undefined && master.slotCount > 0 && step.replicas.some(({ id }) => id === master.id);
+    if (isInShard) {
+      await promote(observer.node, master, observer);
+      await observer.until(
+        (topology) => whyUnsteady(topology),
+        `${observer.name} was promoted, but the cluster has not settled`,
+      );
+    }
+    warnAboutStrays(step, observer);
+    return isInShard ? 'done' : 'already';
+  });
+}
+
+async function promote(replica: ClusterNode, master: ClusterNode, observer: Observer): Promise<void> {
+  const step: Failover = { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' };
+  for (const warning of await observer.restarts.vet(step, observer.topology)) observer.warn(warning);
+  if (observer.context.signal?.aborted === true) throw new Interrupted();
+  observer.ignoreInterrupts();
+  try {
+    await failover(step, observer.context);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    // Its advice to force the failover would lose writes for the sake of maintenance.
+    throw new TribError(error.code, error.message, { hint: `See ${observer.checkCommand}.`, cause: error });
+  }
+}
+
+/** The cluster gives spare replicas to a master whose own are away (cluster-migration-barrier). */
+function warnAboutStrays({ node, replicas }: FailBack, observer: Observer): void {
+  const { topology } = observer;
+  for (const { id } of [node, ...replicas]) {
+    const masterId = nodeById(topology, id)?.masterId;
+    if (masterId === undefined || masterId === node.id) continue;
+    observer.warn(
+      `${nameOfId(topology, id)} has become a replica of ${nameOfId(topology, masterId)} meanwhile, and stays there.`,
+    );
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * Restarts one node. Only the process with the run ID of the plan is restarted, only while it answers and the cluster
+ * can spare it, and only after every node knows that it has no slots: a master that returned empty would empty its replicas.
+ */
+import { describeState, isAlone, isUp } from '../../cluster/node-state.ts';
+import {
+  isLoneMaster,
+  isPersistent,
+  lastingKeys,
+  refuseRisks,
+  whyUnsteady,
+} from '../../cluster/restart-risks.ts';
+import {
+  type ClusterNode,
+  nameOfNode,
+  namesOf,
+  nodeById,
+  replicasOf,
+  type Topology,
+} from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
+import { formatDuration } from '../../core/duration.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
+import { nameOfServer } from '../../protocol/text/server-replies.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { type Observer, observing } from './observer.ts';
+import { handOver, whyUnfit } from './roles.ts';
+import { save } from './save.ts';
+
+/** The cluster may promote a node again right after it has handed over. */
+const maxHandOvers = 3;
+
+export function restart(step: Restart, context: StepContext): Promise<'done' | 'already'> {
+  return observing(step.node, context, async (observer) => {
+    await untilEarlierOrdersEnd(step, observer);
+    if (!(await prepare(step, observer))) {
+      await untilReady(step, step.keys, observer);
+      return 'already';
+    }
+    const { topology: before, node } = observer;
+    await order(step, observer);
+    if (!(await untilRestarted(step, observer))) {
+      observer.restarts.pendingRestarts?.remove(node.id);
+      refuseOtherRestarts(before, observer);
+      throw new TribError(
+        'failed',
+        `The command succeeded, but ${observer.name} was not restarted: it has the same run ID.`,
+        {
+          hint: 'The command must restart the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. If it only orders a restart that begins later, raise --join-timeout.',
+        },
+      );
+    }
+    await untilReady(step, lastingKeys(node), observer);
+    await observer.until((topology) => {
+      refuseOtherRestarts(before, observer);
+      return whyUnsteady(topology);
+    }, `${observer.name} is back, but the cluster has not settled`);
+    return 'done';
+  });
+}
+
+/** A command outlives the trib that started it, and its effect may come after its end. */
+async function untilEarlierOrdersEnd(step: Restart, observer: Observer): Promise<void> {
+  const { pendingRestarts } = observer.restarts;
+  await observer.until(({ nodes }) => {
+    for (const node of nodes) {
+      const pid = pendingRestarts?.find(node.id)?.pid;
+      if (pid !== undefined)
+        return `the command of an earlier run for ${nameOfNode(node)} still runs as process ${pid}`;
+    }
+    return undefined;
+  }, 'The restart cannot continue');
+  if (!isUp(observer.node) || pendingRestarts?.find(step.node.id)?.runId === step.runId)
+    await untilRestarted(step, observer);
+}
+
+/** Returns when the latest survey allows the restart; false if the node has been restarted already. */
+async function prepare(step: Restart, observer: Observer): Promise<boolean> {
+  const isRestarted = (): boolean => restartedNode(step, observer.topology) !== undefined;
+  for (let handOvers = 0; ; handOvers++) {
+    await observer.until(
+      () => (isRestarted() ? undefined : whyNotNow(observer)),
+      `${observer.name} cannot be restarted safely`,
+    );
+    if (isRestarted()) return false;
+    const { node, topology, restarts } = observer;
+    refuseRisks(topology, [node], { allowDowntime: step.downtime, allowDataLoss: restarts.allowDataLoss });
+    if (node.slotCount === 0) return true;
+    if (isLoneMaster(topology, node)) {
+      if (isPersistent(node)) await save(observer);
+      return true;
+    }
+    if (handOvers === maxHandOvers)
+      throw new TribError(
+        'unsafe',
+        `${observer.name} is a master again after ${handOvers} failovers, so it was not restarted.`,
+        {
+          hint: `See ${observer.checkCommand}.`,
+        },
+      );
+    await handOver(observer);
+  }
+}
+
+function whyNotNow(observer: Observer): string | undefined {
+  const { node, topology } = observer;
+  const successors = node.slotCount === 0 ? [] : replicasOf(topology, node.id);
+  const reasons = successors.map((replica) => whyUnfit(replica, observer));
+  return whyUnsteady(topology, node.id) ?? (reasons.includes(undefined) ? undefined : reasons[0]);
+}
+
+async function order({ runId }: Restart, observer: Observer): Promise<void> {
+  const { node, name, timeoutMs, restarts, context } = observer;
+  if (context.signal?.aborted === true) throw new Interrupted();
+  observer.ignoreInterrupts();
+  context.emit({ type: 'waiting', missing: 1, example: `the command for ${name} runs` });
+  const timeout = new AbortController();
+  const timer = context.clock.after(timeoutMs, () => timeout.abort());
+  try {
+    await Promise.race([
+      new Promise((_, reject) => timeout.signal.addEventListener('abort', reject)),
+      restarts.restartNode?.({ id: node.id, ...node.address, runId }, timeout.signal),
+    ]);
+  } catch (cause) {
+    const hint = `If ${name} is down now, start it; see ${observer.checkCommand}.`;
+    if (timeout.signal.aborted)
+      throw new TribError(
+        'timeout',
+        `The command for ${name} did not end within ${formatDuration(timeoutMs)}.`,
+        {
+          hint: `${hint} To wait longer, raise --restart-timeout.`,
+        },
+      );
+    restarts.pendingRestarts?.remove(node.id);
+    throw new TribError('failed', `The command for ${name} failed: ${messageOf(cause)}`, { hint, cause });
+  } finally {
+    timer.cancel();
+  }
+}
+
+/** Waits for a new run ID. Returns false if the old process still answers after the join timeout. */
+async function untilRestarted(step: Restart, observer: Observer): Promise<boolean> {
+  const patienceMs = Math.min(observer.context.joinTimeoutMs, observer.timeoutMs);
+  await observer.until(
+    (topology, elapsedMs) => {
+      const { node, name } = observer;
+      if (restartedNode(step, topology) !== undefined) return undefined;
+      if (node.view !== undefined) return elapsedMs < patienceMs ? `${name} has not stopped yet` : undefined;
+      refuseNewIdentity(observer);
+      return `${name} ${describeState(topology, node)}`;
+    },
+    'A node has not returned',
+    'No further node was restarted. Read its log, and start it.',
+  );
+  return restartedNode(step, observer.topology) !== undefined;
+}
+
+function refuseNewIdentity({ topology, name, node }: Observer): void {
+  if (!topology.outsiders?.some((other) => nameOfNode(other) === name && isAlone(other))) return;
+  throw new TribError(
+    'failed',
+    `${name} has returned with another node ID than ${node.id.slice(0, 8)}: it has lost its nodes.conf.`,
+    {
+      hint: `No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see \`trib check ${nameOfNode({ address: topology.seed })},${name}\`.`,
+    },
+  );
+}
+
+async function untilReady(step: Restart, keysBefore: number, observer: Observer): Promise<void> {
+  await observer.until(
+    (topology) => {
+      const { node, name } = observer;
+      return isUp(node) ? observer.whyBehind(node) : `${name} ${describeState(topology, node)}`;
+    },
+    'A node was restarted, but is not ready',
+    'No further node was restarted. Read its log: a replica needs masterauth, and a version that reads the data of its master.',
+  );
+  const { id, address, view } = observer.node;
+  observer.restarts.pendingRestarts?.remove(id);
+  if (view !== undefined)
+    observer.context.emit({
+      type: 'node-restarted',
+      id,
+      node: address,
+      server: nameOfServer(view),
+      keys: view.keyCount,
+    });
+  // A master that was promoted after its start has the data of its predecessor.
+  if (observer.node.slotCount > 0 && (step.downtime || view?.replication.former === undefined))
+    refuseLoss(keysBefore, observer);
+}
+
+/** Clients may have deleted some keys since they were counted, but hardly most of them. */
+function refuseLoss(keysBefore: number, observer: Observer): void {
+  const keys = lastingKeys(observer.node);
+  if (keys >= keysBefore) return;
+  const message = `${observer.name} had ${counted(keysBefore, 'key')} without a time to live before its restart, and has ${keys} now.`;
+  if (keys <= keysBefore / 2 && observer.restarts.allowDataLoss !== true)
+    throw new TribError('failed', message, {
+      hint: 'No further node was restarted. Check that it starts with its own files, and copy them before it saves again. To continue without the keys, add --allow-data-loss.',
+    });
+  observer.warn(message);
+}
+
+/** A command that restarts every server of a host would also hit masters that have not handed over. */
+function refuseOtherRestarts(before: Topology, observer: Observer): void {
+  const formerOf = ({ id }: ClusterNode): ClusterNode['view'] => nodeById(before, id)?.view;
+  const others = observer.topology.nodes.filter(
+    (node) =>
+      node !== observer.node &&
+      isUp(node) &&
+      formerOf(node) !== undefined &&
+      formerOf(node)?.runId !== node.view?.runId,
+  );
+  if (others.length === 0) return;
+  const counts = others
+    .filter(({ slotCount }) => slotCount > 0)
+    .map(
+      (node) =>
+        `Master ${nameOfNode(node)} had ${counted(formerOf(node)?.keyCount ?? 0, 'key')}, and has ${node.view?.keyCount} now.`,
+    );
+  throw new TribError(
+    'failed',
+    [`${namesOf(others)} restarted during the turn of ${observer.name}.`, ...counts].join('\n'),
+    {
+      hint: `The command must restart only the node that TRIB_NODE_HOST and TRIB_NODE_PORT name. See ${observer.checkCommand}.`,
+    },
+  );
+}
