@@ -70,6 +70,7 @@ export type FindingKind =
   | 'replica-behind'
   | 'replica-beside-master'
   | 'majority-at-risk'
+  | 'uneven-masters'
   | 'configuration-drift'
   | 'master-without-replica'
   | 'not-serving'

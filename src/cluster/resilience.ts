@@ -1,9 +1,14 @@
 /**
  * Finds what would aggravate the next failure: replicas that lag or share the host or zone of their master, and a
- * host or zone with the majority of the masters. Pure.
+ * host or zone with more masters than necessary or with their majority. Pure.
  */
+
+import { counted } from '../core/counted.ts';
 import { tolerableLagBytes } from './copies.ts';
 import type { Finding, FindingKind } from './health.ts';
+import { isUp } from './node-state.ts';
+import { type Remedy, seedsOf } from './remedy.ts';
+import { type PlaceKind, placeOf, spreadingPromotions } from './spread.ts';
 import {
   type ClusterNode,
   nameOfNode,
@@ -21,7 +26,7 @@ export function findRisks(topology: Topology): Finding[] {
     ...replicasBehind(topology),
     ...replicasBesideMaster(topology),
     ...tooFewVoters(topology),
-    ...majoritiesAtRisk(topology),
+    ...crowdedPlaces(topology),
   ];
 }
 
@@ -49,13 +54,6 @@ function replicasBehind(topology: Topology): Finding[] {
     }
     return [];
   });
-}
-
-type PlaceKind = 'host' | 'zone';
-
-function placeOf({ address, ip, view }: ClusterNode, kind: PlaceKind): string {
-  // The seed may have been given by another name of its host, such as localhost.
-  return kind === 'zone' ? (view?.zone ?? '') : ip || address.host;
 }
 
 /** Kinds of places that distinguish the nodes: with a single host, or without zones, there is no choice. */
@@ -86,18 +84,44 @@ function tooFewVoters(topology: Topology): Finding[] {
   return [risk('no-failover-majority', message, voters)];
 }
 
-function majoritiesAtRisk(topology: Topology): Finding[] {
+/** Advises `failover --spread` for a majority only if that ends the risk. */
+function crowdedPlaces(topology: Topology): Finding[] {
   const voters = slotHolders(topology);
+  const kinds = kindsOfPlaces(topology);
+  const risks = kinds.flatMap((kind) => majoritiesAtRisk(voters, kind));
+  const canSpread =
+    kinds.length > 0 &&
+    voters.every((node) => isUp(node) && node.migrating.length + node.importing.length === 0);
+  const promotions = canSpread ? spreadingPromotions(topology) : [];
+  if (promotions.length === 0) return risks;
+  const remedies: Remedy[] = [
+    {
+      action: 'run',
+      text: `Spread the masters with ${counted(promotions.length, 'failover')}`,
+      command: `trib failover ${seedsOf(topology)} --spread`,
+    },
+  ];
+  const later = voters.map((node) => promotions.find(({ master }) => master === node)?.replica ?? node);
+  const advised = kinds.flatMap((kind) =>
+    majoritiesAtRisk(voters, kind).map((found) =>
+      majoritiesAtRisk(later, kind).length === 0 ? { ...found, remedies } : found,
+    ),
+  );
+  if (advised.some((found) => found.remedies !== undefined)) return advised;
+  const message = `The masters are spread unevenly over the ${kinds.map((kind) => `${kind}s`).join(' and ')}.`;
+  const masters = promotions.map(({ master }) => master);
+  return [...risks, { ...risk('uneven-masters', message, masters), remedies }];
+}
+
+function majoritiesAtRisk(voters: readonly ClusterNode[], kind: PlaceKind): Finding[] {
   const majority = Math.floor(voters.length / 2) + 1;
-  return kindsOfPlaces(topology).flatMap((kind) => {
-    const places = new Set(voters.map((node) => placeOf(node, kind)));
-    return [...places].flatMap((place) => {
-      const there = voters.filter((node) => placeOf(node, kind) === place);
-      if (voters.length - there.length >= majority) return [];
-      const count = `${there.length} of ${voters.length} masters`;
-      const message = `If ${kind} ${place} fails, ${count} fail with it. The rest is no majority, so no replica can be promoted.`;
-      return [risk('majority-at-risk', message, there)];
-    });
+  const places = new Set(voters.map((node) => placeOf(node, kind)));
+  return [...places].flatMap((place) => {
+    const there = voters.filter((node) => placeOf(node, kind) === place);
+    if (voters.length - there.length >= majority) return [];
+    const count = `${there.length} of ${voters.length} masters`;
+    const message = `If ${kind} ${place} fails, ${count} fail with it. The rest is no majority, so no replica can be promoted.`;
+    return [risk('majority-at-risk', message, there)];
   });
 }
 

@@ -4,6 +4,7 @@
  */
 
 import type { Finding } from '../cluster/health.ts';
+import type { Layout } from '../cluster/layout.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
@@ -13,6 +14,7 @@ import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Group } from '../sentinel/group.ts';
 import type { GroupFinding } from '../sentinel/health.ts';
+import type { KeyLocation } from '../survey/key-location.ts';
 import type { MovingSlots } from './jobs/moving-slots.ts';
 
 /** Raised when a field is removed or changes its meaning, but not for new fields and types. */
@@ -185,6 +187,10 @@ export type TribEvent =
     }
   /** The folder contains a complete backup. */
   | { readonly type: 'backup-made'; readonly dir: string; readonly manifest: BackupManifest }
+  /** The cluster as a topology file describes it. */
+  | { readonly type: 'exported'; readonly layout: Layout }
+  /** A key was looked up. */
+  | { readonly type: 'key-located'; readonly location: KeyLocation }
   /** A cluster was compared with a topology file. */
   | ({ readonly type: 'compared' } & Comparison)
   /** The keys were counted after the plan had ended, however it ended. */
@@ -194,7 +200,7 @@ export type TribEvent =
 /** The last event of an operation that did not throw. */
 export interface Finished {
   readonly type: 'finished';
-  readonly operation: Plan['operation'] | 'check' | 'call' | 'diff' | 'wait' | 'backup';
+  readonly operation: Plan['operation'] | 'check' | 'call' | 'diff' | 'export' | 'locate' | 'wait' | 'backup';
   /** "planned": only a plan was requested. "declined": the operator did not approve it. */
   readonly outcome: 'done' | 'planned' | 'declined' | 'interrupted';
   /** True if the operation succeeded and found no problem. */

@@ -7,6 +7,7 @@ import { capital, counted } from './terminal/text.ts';
 
 /** Lists all steps, for --dry-run and for plans from files. */
 export function stepLines(plan: Plan): string[] {
+  if (plan.steps.length === 0) return [];
   return ['Plan:', ...plan.steps.map((step, index) => `  ${index + 1}. ${describeStep(step)}`)];
 }
 

@@ -2,15 +2,34 @@
 
 import type { Output } from '../../cli/views/output.ts';
 import { closing } from '../../cli/views/plan-lines.ts';
-import { nameOfRef } from '../../plan/plan.ts';
+import { counted } from '../../core/counted.ts';
+import { nameOfRef, type Step } from '../../plan/plan.ts';
 
 export const output: Output = {
   pipe: { finished: closing('The replica is now the master.') },
   terminal: {
-    preview: () => ({ heading: 'Promote a replica', steps: 'if-several' }),
+    preview({ steps }) {
+      const { length } = promotedBy(steps);
+      return {
+        heading: length === 0 ? 'No failover is needed' : `Promote ${counted(length, 'replica')}`,
+        steps: 'if-several',
+      };
+    },
     ending(_, steps) {
-      const step = steps.find(({ kind }) => kind === 'failover' || kind === 'take-over');
-      return `${step?.kind === 'failover' ? nameOfRef(step.replica) : 'The replica'} is now the master in`;
+      const names = promotedBy(steps);
+      return names.length > 1
+        ? `Promoted ${names.length} replicas in`
+        : `${names[0] ?? 'The replica'} is now the master in`;
     },
   },
 };
+
+/** For --away-from, or else for --spread. */
+export function placementOutput(awayFrom: string | undefined): Output {
+  const result = awayFrom === undefined ? 'The masters are spread.' : `${awayFrom} serves no slots.`;
+  return { ...output, pipe: { finished: closing(result) } };
+}
+
+function promotedBy(steps: readonly Step[]): string[] {
+  return steps.flatMap((step) => (step.kind === 'failover' ? [nameOfRef(step.replica)] : []));
+}

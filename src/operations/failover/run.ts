@@ -1,4 +1,5 @@
-/** Promotes a replica. */
+/** Promotes a replica, or those that a placement of the masters needs. */
+
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
@@ -8,10 +9,12 @@ import { whenSettled } from '../../survey/at-rest.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { survey, unlessSentinel } from '../../survey/survey.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
+import type { PlacementRequest } from './plan-places.ts';
 import { failoverGroup, type GroupFailover } from './run-group.ts';
+import { planPlacement } from './run-places.ts';
 
 export interface FailoverOptions extends SeededOptions {
-  readonly request: (topology: Topology) => FailoverRequest;
+  readonly request: (topology: Topology) => FailoverRequest | PlacementRequest;
   /** What to do if the seed is a Sentinel. By default the Sentinels choose a replica of their only master. */
   readonly ofGroup?: () => GroupFailover;
 }
@@ -32,6 +35,10 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
     }
     yield { type: 'surveyed', topology };
     const asked = options.request(topology);
+    if (!('replicaId' in asked)) {
+      yield yield* runPlan(yield* planPlacement(topology, asked), topology, tools, options);
+      return;
+    }
     const request = { ...asked, replicaId: (await nodeNamed(tools.pool, topology, asked.replicaId)).id };
     if (wasElectedMeanwhile(topology, request)) {
       yield {

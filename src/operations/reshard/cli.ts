@@ -13,10 +13,12 @@ import { TribError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
+import { parseRanges } from './plan-range.ts';
 import { type MasterIdOf, reshard } from './run.ts';
 
 export interface ReshardFlags extends ChangeFlags, MoveFlags {
   readonly from?: readonly string[] | undefined;
+  readonly range?: readonly string[] | undefined;
   readonly to?: string | undefined;
   readonly slots?: number | undefined;
 }
@@ -27,6 +29,7 @@ export async function runReshard(
   openSession: OpenSession,
 ): Promise<void> {
   const seeds = seedsOf(words);
+  const ranges = flags.range?.flatMap(parseRanges);
   const session = await openSession(seeds);
   const asker = new Asker(session);
   await runChange(
@@ -38,7 +41,18 @@ export async function runReshard(
       question: 'Do you want to proceed with the proposed reshard plan?',
     },
     (options) =>
-      reshard({ ...options, seeds, request: (topology, idOf) => complete(topology, flags, asker, idOf) }),
+      reshard({
+        ...options,
+        seeds,
+        request: async (topology, idOf) =>
+          ranges === undefined
+            ? complete(topology, flags, asker, idOf)
+            : {
+                ranges,
+                targetId: flags.to ?? (await askForTarget(topology, asker)),
+                options: moveOptionsOf(flags),
+              },
+      }),
   );
 }
 

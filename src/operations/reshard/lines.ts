@@ -12,7 +12,10 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 export const output: Output<ReshardPlan> = {
   pipe: { planned, stepStarted: () => [] },
   terminal: { preview, ending: (event) => `Moved ${movedText(event)} in` },
+  countsMoves: true,
 };
+
+const nothingToMove = 'The target has these slots already';
 
 /** Includes a line for each slot. */
 function planned(plan: Plan, topology: Topology): string[] {
@@ -22,6 +25,7 @@ function planned(plan: Plan, topology: Topology): string[] {
     return node === undefined ? [] : nodeLines(node, topology, '    ');
   };
   const [first] = moves;
+  if (first === undefined) return [`[OK] ${nothingToMove}.`];
   const inPlan = countMovedSlots(plan);
   const wanted = plan.operation === 'reshard' ? plan.slots : inPlan;
   return [
@@ -30,7 +34,7 @@ function planned(plan: Plan, topology: Topology): string[] {
     '  Source nodes:',
     ...moves.flatMap(({ source }) => describe(source.id)),
     '  Destination node:',
-    ...(first === undefined ? [] : describe(first.target.id)),
+    ...describe(first.target.id),
     '  Resharding plan:',
     ...moves.flatMap(slotLines),
     ...(inPlan === wanted ? [] : [`  The sources can give only ${inPlan} slots in proportion.`]),
@@ -42,6 +46,7 @@ function slotLines({ source, slots }: MoveSlots): string[] {
 }
 
 function preview(plan: ReshardPlan): Preview {
+  if (plan.steps.length === 0) return { heading: nothingToMove };
   const moves = plan.steps.filter((step) => step.kind === 'move-slots');
   const count = countMovedSlots(plan);
   const fewer = `The sources can give only ${counted(count, 'slot')} in proportion, not ${plan.slots}.`;

@@ -85,7 +85,7 @@ function endsOf(
   return { target, sources: giving };
 }
 
-function masterWith(topology: Topology, id: string): ClusterNode {
+export function masterWith(topology: Topology, id: string): ClusterNode {
   const node = nodeById(topology, id);
   if (node === undefined || node.role !== 'master') {
     throw new TribError(

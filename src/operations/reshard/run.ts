@@ -1,4 +1,5 @@
-/** Moves a number of slots to one master. */
+/** Moves a number of slots, or given slots, to one master. */
+
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -9,13 +10,16 @@ import { whenSettled } from '../../survey/at-rest.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
+import { planRange, type RangeRequest } from './plan-range.ts';
 
 /** Throws a TribError ("usage") unless the word names a master. */
 export type MasterIdOf = (word: string) => Promise<string>;
 
+type Request = ReshardRequest | RangeRequest;
+
 export interface ReshardOptions extends SeededOptions {
   /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
-  readonly request: (topology: Topology, idOf: MasterIdOf) => ReshardRequest | Promise<ReshardRequest>;
+  readonly request: (topology: Topology, idOf: MasterIdOf) => Request | Promise<Request>;
 }
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
@@ -26,8 +30,14 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
     const idOf: MasterIdOf = async (word) => (await masterNamed(tools.pool, topology, word)).id;
     const asked = await options.request(topology, idOf);
     const targetId = await idOf(asked.targetId);
-    const sourceIds = asked.sourceIds === 'all' ? 'all' : await Promise.all(asked.sourceIds.map(idOf));
-    const plan = planReshard(topology, { ...asked, targetId, sourceIds });
+    const plan =
+      'ranges' in asked
+        ? planRange(topology, { ...asked, targetId })
+        : planReshard(topology, {
+            ...asked,
+            targetId,
+            sourceIds: asked.sourceIds === 'all' ? 'all' : await Promise.all(asked.sourceIds.map(idOf)),
+          });
     yield yield* runPlan(plan, topology, tools, options);
   });
 }

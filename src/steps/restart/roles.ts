@@ -1,12 +1,13 @@
 /** Hands the slots of a master to a replica before its restart, and back at the end. */
+
 import { whyUnsteady } from '../../cluster/restart-risks.ts';
+import { isElectable } from '../../cluster/spread.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import type { FailBack } from '../../plan/steps/restart.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
-import { askSettings } from '../../survey/ask-settings.ts';
 import { failover } from '../failover/run.ts';
 import { type Observer, observing } from './observer.ts';
 
@@ -25,13 +26,9 @@ export function whyUnfit(replica: ClusterNode, observer: Observer): string | und
 
 /** Promotes one of the replicas that are fit, if possible one that the operator has not barred from elections. */
 export async function handOver(observer: Observer): Promise<void> {
-  const { node, topology, context } = observer;
+  const { node, topology } = observer;
   const fit = replicasOf(topology, node.id).filter((replica) => whyUnfit(replica, observer) === undefined);
-  const setting = 'cluster-replica-no-failover';
-  const settings = await Promise.all(
-    fit.map(({ address }) => askSettings(context.pool.at(address), [setting])),
-  );
-  const successor = fit.find((_, index) => settings[index]?.get(setting) !== 'yes') ?? fit[0];
+  const successor = fit.find(isElectable) ?? fit[0];
   if (successor !== undefined) await promote(successor, node, observer);
 }
 

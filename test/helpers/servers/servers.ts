@@ -16,6 +16,8 @@ export interface Servers {
   dirOf(index: number): string;
   /** Kills a server with SIGKILL and waits until its process has ended. */
   kill(index: number): Promise<void>;
+  /** Stops a server and starts it with its files, as `engine`, and on another port if one is given. */
+  restart(index: number, engine: TestEngine, port?: number): Promise<void>;
   /**
    * Stops all servers and restarts them with their files on other ports. Returns the new addresses in order.
    * `whileStopped` may change the files.
@@ -83,6 +85,21 @@ export async function startServers(
       if (node === undefined) throw new RangeError(`no server ${index}`);
       process.kill(node.pid, 'SIGKILL');
       await until(() => !isRunning(node), `the end of process ${node.pid}`);
+    },
+    async restart(index, engine, port) {
+      const node = nodes[index];
+      if (node === undefined) throw new RangeError(`no server ${index}`);
+      await stopProcesses([node], systemClock, 10_000);
+      leftover.delete(node);
+      await restartNodes(
+        requestFor(engine),
+        [{ ...node, port: port ?? node.port }],
+        systemClock,
+        (started) => {
+          nodes.splice(index, 1, ...started);
+          for (const each of started) leftover.add(each);
+        },
+      );
     },
     async restartElsewhere(whileStopped) {
       const ports = await freePorts(nodes.length, systemRandom);

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Topology } from '../../../src/cluster/topology.ts';
 import { planReshard, type ReshardRequest } from '../../../src/operations/reshard/plan.ts';
+import { parseRanges } from '../../../src/operations/reshard/plan-range.ts';
 import { defaultMoveOptions, describeStep } from '../../../src/plan/plan.ts';
 import { countMovedSlots } from '../../../src/plan/slots-of-plan.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
@@ -134,5 +135,18 @@ describe('planReshard', () => {
       }),
       { numRuns: 60 },
     );
+  });
+});
+
+describe('parseRanges', () => {
+  it('reads slots and ranges', () => {
+    expect(parseRanges('0-16383, 5')).toEqual([
+      { first: 0, last: 16383 },
+      { first: 5, last: 5 },
+    ]);
+  });
+
+  it.each(['', '1,', '16384', '9-8', '-1', '1-2-3', '1e3', '1.5'])('refuses "%s"', (text) => {
+    expect(() => parseRanges(text)).toThrow('neither a slot');
   });
 });

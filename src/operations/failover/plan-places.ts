@@ -1,0 +1,68 @@
+/** Plans the failovers that free a host or zone of its masters, or spread the masters again. Pure. */
+import { seedsOf } from '../../cluster/remedy.ts';
+import {
+  type Choice,
+  choosePromotions,
+  fitReplicas,
+  isElectable,
+  type Promotion,
+  spreadingPromotions,
+} from '../../cluster/spread.ts';
+import {
+  answeringNodes,
+  type ClusterNode,
+  inOrder,
+  nameOfNode,
+  type Topology,
+} from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { refuseNewMembers } from '../../plan/obstacles.ts';
+import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+
+/** `awayFrom`: a host, or the availability-zone of some nodes. */
+export type PlacementRequest = { readonly awayFrom: string } | { readonly spread: true };
+
+/** Throws a TribError ("unsafe") if the cluster has a problem. */
+export function planSpread(topology: Topology): PlainPlan {
+  refuseNewMembers(topology, 'spreading the masters');
+  return planOf(topology, spreadingPromotions(topology));
+}
+
+/** `there`: the nodes of the place. Throws a TribError ("unsafe") unless all masters among them can hand over. */
+export function planAwayFrom(topology: Topology, place: string, there: readonly ClusterNode[]): PlainPlan {
+  refuseNewMembers(topology, `moving masters away from ${place}`);
+  const choices = inOrder(topology)
+    .filter(({ slotCount }) => slotCount > 0)
+    .map((master): Choice => {
+      if (!there.includes(master)) return { master, candidates: [master] };
+      const outside = fitReplicas(topology, master).filter((node) => !there.includes(node));
+      return { master, candidates: outside.some(isElectable) ? outside.filter(isElectable) : outside };
+    });
+  const stuck = choices
+    .filter(({ candidates }) => candidates.length === 0)
+    .map(({ master }) => nameOfNode(master));
+  if (stuck.length === 0) return planOf(topology, choosePromotions(choices));
+  const seeds = seedsOf(topology);
+  throw new TribError(
+    'unsafe',
+    stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`).join('\n'),
+    {
+      hint: `Nothing was changed. See \`trib check ${seeds}\`, or add one: \`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0]}\`.`,
+    },
+  );
+}
+
+/** One failover at a time: a master votes only once in each epoch. */
+function planOf(topology: Topology, promotions: readonly Promotion[]): PlainPlan {
+  const nodes = answeringNodes(topology).map(refTo);
+  return {
+    version: PLAN_VERSION,
+    operation: 'failover',
+    seed: topology.seed,
+    options: defaultMoveOptions,
+    steps: promotions.flatMap(({ master, replica }): Step[] => [
+      { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' },
+      { kind: 'wait-agreement', nodes, roles: true },
+    ]),
+  };
+}

@@ -1,0 +1,36 @@
+/** Output of `trib locate`. */
+import type { Session } from '../../cli/session.ts';
+import { renderTable } from '../../cli/views/table.ts';
+import { byteCount } from '../../core/byte-count.ts';
+import { escapeBytes } from '../../core/escape.ts';
+import type { KeyLocation } from '../../survey/key-location.ts';
+
+/** A row for each key, then a line for each key whose slot is moving. */
+export async function locationsText(locations: readonly KeyLocation[], session: Session): Promise<string> {
+  const size = session.isTerminal ? byteCount : String;
+  const rows = locations.map(({ key, slot, master, replicas, type, bytes, length }) => [
+    shown(key),
+    String(slot),
+    master ?? '',
+    replicas.join(','),
+    type ?? '?',
+    bytes === null ? '' : size(bytes),
+    String(length ?? ''),
+  ]);
+  const table = await renderTable(
+    { head: ['key', 'slot', 'master', 'replicas', 'type', 'size', 'length'], rows },
+    session,
+  );
+  const moves = locations.filter(({ movingTo }) => movingTo !== null).map(moveLine);
+  return moves.length === 0 ? table : `${table}\n${moves.join('')}`;
+}
+
+function moveLine({ key, slot, movingTo, foundOn }: KeyLocation): string {
+  const where =
+    foundOn === null ? 'was not found' : foundOn === movingTo ? 'is already there' : `is still on ${foundOn}`;
+  return `Slot ${slot} is moving to ${movingTo}; ${shown(key)} ${where}.\n`;
+}
+
+function shown(key: string): string {
+  return key === '' ? '""' : key.replace(/\p{Cc}/gu, (control) => escapeBytes(Buffer.from(control)));
+}

@@ -1,0 +1,39 @@
+/** Finds keys in a cluster. Changes nothing. */
+import { withTools } from '../../engine/with-tools.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
+import { locateKey } from '../../survey/key-location.ts';
+import { survey } from '../../survey/survey.ts';
+
+export interface LocateOptions extends SeededOptions {
+  readonly keys: readonly (string | Buffer)[];
+  /** Default: 0. */
+  readonly database?: number | undefined;
+}
+
+const keysAtOnce = 100;
+
+/**
+ * Yields "key-located" for each key, in order. Ends with a "finished" event; `ok` if it is known of every key whether it
+ * exists. Throws a TribError.
+ */
+export function locate(options: LocateOptions): AsyncGenerator<TribEvent, void> {
+  const { seeds, keys, database = 0 } = options;
+  return withTools(options, async function* ({ pool, clock }) {
+    const startMs = clock.monotonicMs();
+    const topology = await survey(pool, seeds, { migrations: true });
+    let ok = true;
+    for (let at = 0; at < keys.length; at += keysAtOnce) {
+      const locations = keys
+        .slice(at, at + keysAtOnce)
+        .map((key) =>
+          locateKey(Buffer.from(key), topology, (address) => pool.at(address).in(database), clock),
+        );
+      for (const location of await Promise.all(locations)) {
+        ok &&= location.error === null;
+        yield { type: 'key-located', location };
+      }
+    }
+    yield finishedWithoutMoves('locate', ok, clock.monotonicMs() - startMs);
+  });
+}

@@ -1,0 +1,104 @@
+import { describe, expect, it } from 'vitest';
+import { findProblems } from '../../../src/cluster/health.ts';
+import { placeOf, spreadingPromotions } from '../../../src/cluster/spread.ts';
+import { type ClusterNode, replicasOf, slotHolders, type Topology } from '../../../src/cluster/topology.ts';
+import { seededRandom } from '../../../src/core/random.ts';
+import { planAwayFrom } from '../../../src/operations/failover/plan-places.ts';
+import { type Member, topologyOf, type ViewOptions, viewOf } from '../../helpers/fakes/views.ts';
+
+/** Each shard lists the hosts of its nodes, the master first. */
+function clusterOn(
+  shards: readonly (readonly number[])[],
+  optionsOf: (host: number) => ViewOptions = () => ({}),
+): Topology {
+  const border = (shard: number): number => Math.floor((16384 * shard) / shards.length);
+  const members = shards.flatMap((hosts, shard) =>
+    hosts.map(
+      (host, at): Member => ({
+        number: 10 * shard + at + 1,
+        host: `10.0.0.${host}`,
+        ...(at === 0
+          ? { slots: `${border(shard)}-${border(shard + 1) - 1}` }
+          : { replicaOf: 10 * shard + 1 }),
+      }),
+    ),
+  );
+  return topologyOf(
+    members.map(({ number }, at) => viewOf(number, members, optionsOf(shards.flat()[at] ?? 0))),
+  );
+}
+
+/** Lower is better: zones first, then hosts, then failovers. */
+function costOf(masters: readonly ClusterNode[]): number {
+  const pairs = (kind: 'zone' | 'host'): number =>
+    masters.flatMap((a) => masters.filter((b) => placeOf(a, kind) === placeOf(b, kind))).length;
+  return (
+    pairs('zone') * 10_000 + pairs('host') * 100 + masters.filter(({ role }) => role === 'replica').length
+  );
+}
+
+const crowded = [
+  [1, 2],
+  [1, 2],
+  [2, 3],
+];
+
+describe('spreading masters', () => {
+  it('is as good as the best of all choices', () => {
+    for (let seed = 0; seed < 200; seed++) {
+      const random = seededRandom(seed);
+      const shards = Array.from({ length: 2 + random.below(6) }, () =>
+        Array.from({ length: 1 + random.below(3) }, () => random.below(6)),
+      );
+      const topology = clusterOn(shards, (host) =>
+        seed % 3 === 0 ? {} : { zone: `z${host % (1 + (seed % 3))}` },
+      );
+      const masters = slotHolders(topology);
+      let all: ClusterNode[][] = [[]];
+      for (const master of masters)
+        all = all.flatMap((some) =>
+          [master, ...replicasOf(topology, master.id)].map((node) => [...some, node]),
+        );
+      const promotions = spreadingPromotions(topology);
+      const chosen = masters.map((node) => promotions.find(({ master }) => master === node)?.replica ?? node);
+      expect(costOf(chosen), `seed ${seed}`).toBe(Math.min(...all.map(costOf)));
+    }
+  });
+
+  it('is advised by check only where it helps', () => {
+    const advised = (topology: Topology): string[] =>
+      findProblems(topology).flatMap(({ kind, cure }) => (cure?.includes('--spread') ? [kind] : []));
+    expect(advised(clusterOn(crowded))).toEqual(['majority-at-risk']);
+    expect(advised(clusterOn(crowded, (host) => ({ masterLinkUp: host !== 3 })))).toEqual([]);
+    // With two hosts, one always has the majority.
+    expect(advised(clusterOn(Array(3).fill([1, 2])))).toEqual(['uneven-masters']);
+    expect(advised(clusterOn(Array(3).fill([1, 1])))).toEqual([]);
+  });
+});
+
+describe('freeing a host', () => {
+  const promoted = (topology: Topology): string[] =>
+    planAwayFrom(
+      topology,
+      '10.0.0.1',
+      topology.nodes.filter(({ ip }) => ip === '10.0.0.1'),
+    ).steps.flatMap((step) => (step.kind === 'failover' ? [step.replica.address.host] : []));
+
+  it('promotes replicas on the emptiest other hosts, and leaves other shards alone', () => {
+    expect(
+      promoted(
+        clusterOn([
+          [1, 1, 2, 3],
+          [2, 4],
+          [2, 1],
+        ]),
+      ),
+    ).toEqual(['10.0.0.3']);
+  });
+
+  it('is refused if a master has no replica elsewhere that is in sync', () => {
+    expect(() => promoted(clusterOn(crowded, () => ({ masterLinkUp: false })))).toThrow(
+      'no replica outside 10.0.0.1',
+    );
+  });
+});
