@@ -9,11 +9,11 @@ import { exportLayout } from './run.ts';
 export async function runExport(words: readonly string[], openSession: OpenSession): Promise<void> {
   const seeds = seedsOf(words);
   const session = await openSession(seeds);
-  const { mode, credentials, tls, client } = session;
+  const { credentials, tls, client } = session;
   for await (const event of exportLayout({ seeds, credentials, tls, client })) {
-    if (mode === 'events') session.write(`${eventLine(event)}\n`);
+    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
     else if (event.type === 'exported')
-      session.write(mode === 'json' ? asJson(event.layout) : asYaml(event.layout));
+      session.write(session.mode === 'json' ? asJson(event.layout) : asYaml(event.layout));
     else if (event.type === 'note') session.writeError(`[WARNING] ${event.message}\n`);
     if (event.type === 'finished' && !event.ok) process.exitCode = exitCodes.failed;
   }

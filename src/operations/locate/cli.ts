@@ -19,17 +19,17 @@ export async function runLocate(
       hint: 'Usage: trib locate HOST:PORT KEY...',
     });
   const session = await openSession(seeds);
-  const { mode, credentials, tls, client } = session;
+  const { credentials, tls, client } = session;
   const locations: KeyLocation[] = [];
   for await (const event of locate({ seeds, keys, database: flags.database, credentials, tls, client })) {
-    if (mode === 'events') session.write(`${eventLine(event)}\n`);
+    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
     if (event.type === 'key-located') locations.push(event.location);
   }
   const errors = new Set(locations.flatMap(({ error }) => error ?? []));
   if (errors.size > 0) process.exitCode = exitCodes.failed;
-  if (mode === 'json')
+  if (session.mode === 'json')
     session.write(`${JSON.stringify({ ok: errors.size === 0, keys: locations }, undefined, 2)}\n`);
-  if (mode !== 'human') return;
+  if (session.mode !== 'human') return;
   session.write(await locationsText(locations, session));
   for (const error of errors) session.writeError(`[ERR] ${escapeControls(error)}\n`);
 }
