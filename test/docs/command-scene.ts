@@ -12,6 +12,7 @@ import {
 } from './scene.ts';
 
 const nodes = addresses('127.0.0.1', 6, 7000);
+const remote = addresses('10.0.0.', 6, 6379);
 const masters = nodes.slice(0, 4);
 
 const withReplicas: Step = { fresh: nodes, before: [createCluster(nodes, 1)] };
@@ -105,6 +106,7 @@ export const commandScene: Scene = {
     'trib reshard 127.0.0.1:7000 --from 5b2c,10a4 --to 8f30 --slots 100 --yes': {
       ids: { '5b2c': '127.0.0.1:7000', '10a4': '127.0.0.1:7001', '8f30': '127.0.0.1:7002' },
     },
+    'trib restart 10.0.0.1:6379 --dry-run': { fresh: remote, before: [createCluster(remote, 1)] },
     'trib restore /var/lib/redis 127.0.0.1:7000 --only-db0 --yes': {
       before: ['mkdir -p /var/lib/redis', 'cp backups/today/*.rdb /var/lib/redis'],
     },

@@ -10,6 +10,11 @@ import {
   type Scene,
 } from './scene.ts';
 
+const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
+const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
+const awayFrom = 'trib failover 10.0.0.1:6379 --away-from 10.0.0.2';
+const needsHosts = 'needs several hosts; test/operations/membership/placement.test.ts has them';
+
 /** Examples that are not run, with the reason. An entry that no longer occurs on its page fails the test. */
 export const notRun: readonly (readonly [page: string, example: string, reason: string])[] = [
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
@@ -31,6 +36,15 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     'needs Docker; test/ci/dockerfile.test.ts runs its instructions',
   ],
   ['docs/ci.md', 'yaml 2', 'is for GitHub'],
+  ['docs/upgrades.md', restartBySsh, needsMachines],
+  ['docs/commands.md', restartBySsh, needsMachines],
+  [
+    'docs/commands.md',
+    'trib restart 10.0.0.1:6379 --exec ./upgrade-node.sh --restart-timeout 20m',
+    needsMachines,
+  ],
+  ['docs/administration.md', awayFrom, needsHosts],
+  ['docs/commands.md', awayFrom, needsHosts],
   ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.test.ts'],
   ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.test.ts'],
 ];
@@ -249,7 +263,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
 
   'docs/upgrades.md': {
     steps: {
-      'trib replace-node 10.0.0.1:6379 10.0.0.4:6379 10.0.1.4:6379': { before: [createCluster(remote, 1)] },
+      'trib restart 10.0.0.1:6379 --dry-run': { before: [createCluster(remote, 1)] },
     },
   },
 

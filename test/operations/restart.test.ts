@@ -63,7 +63,7 @@ describe('trib restart', () => {
     await until(() => orders.length > 0, 'the command');
     first.signal('SIGKILL');
     await first.ended;
-    const { dir } = new Journal();
+    const { dir = '' } = new Journal();
     const saved = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'));
     expect(saved.map((text) => text.includes('TRIB_NODE'))).toEqual([false, false]);
     const second = startTrib(['resume', seed, '-y', '--events', '--exec', command]);

@@ -14,7 +14,7 @@ export class Failover extends TribCommand {
     '<%= config.bin %> failover 127.0.0.1:7000 8f30',
     '<%= config.bin %> failover 127.0.0.1:7000 127.0.0.1:7004 --force',
     '<%= config.bin %> failover 10.0.0.1:6379 --away-from 10.0.0.2',
-    '<%= config.bin %> failover 10.0.0.1:6379 --spread --dry-run',
+    '<%= config.bin %> failover 127.0.0.1:7000 --spread --dry-run',
     '<%= config.bin %> failover 127.0.0.1:26379 --master mymaster',
   ];
   static override strict = false;

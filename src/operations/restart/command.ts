@@ -11,7 +11,7 @@ export class Restart extends TribCommand {
     'For an upgrade in place or a new configuration. Replicas go first. Each master hands over to a replica before its turn, and gets its role back at the end. A node must be back, loaded and in sync before the next one is restarted; it may return at a new address. trib stops at the first node that does not return.\n\nCOMMAND runs in a shell on this machine, once for each node, without a terminal. Put it in single quotes, so that your own shell does not expand the variables. It is never saved: give it again to "trib resume" and "trib apply".';
   static override usage = 'restart HOST:PORT --exec COMMAND';
   static override examples = [
-    '<%= config.bin %> restart 127.0.0.1:7000 --dry-run',
+    '<%= config.bin %> restart 10.0.0.1:6379 --dry-run',
     `<%= config.bin %> restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`,
     '<%= config.bin %> restart 10.0.0.1:6379 --exec ./upgrade-node.sh --restart-timeout 20m',
   ];

@@ -1,14 +1,14 @@
 /** Records beside the journal for which node a command was started, and as which process; never the command itself. */
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import type { NodeToRestart, PendingRestarts } from '../../runtime/restarts.ts';
 
 export class PendingFiles implements PendingRestarts {
-  readonly #dir: string;
+  readonly #dir: string | undefined;
 
-  constructor(dir: string) {
+  constructor(dir: string | undefined) {
     this.#dir = dir;
   }
 
@@ -16,7 +16,7 @@ export class PendingFiles implements PendingRestarts {
   add({ id, runId }: NodeToRestart, pid: number | undefined): void {
     const words = pid === undefined ? [runId] : [runId, pid, startIdOf(pid) ?? 'ended'];
     this.#withFile(id, (file) => {
-      makeFolder(this.#dir);
+      makeFolder(dirname(file));
       appendFileSync(file, `\n${words.join(' ')}`, { mode: 0o600 });
     });
   }
@@ -34,6 +34,7 @@ export class PendingFiles implements PendingRestarts {
 
   /** Undefined if the file is missing or cannot be used; the journal warns about a folder that cannot be written. */
   #withFile<T>(nodeId: string, use: (file: string) => T): T | undefined {
+    if (this.#dir === undefined) return undefined;
     try {
       return use(join(this.#dir, `${encodeURIComponent(nodeId)}.restarting`));
     } catch {

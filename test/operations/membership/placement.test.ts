@@ -32,7 +32,11 @@ describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
       slotHolders(await live.topology())
         .map(({ ip, view }) => view?.zone || ip)
         .sort();
-    await until(async () => (await placesOfMasters()).join() === places.join(), 'the new places');
+    await until(
+      async () => (await live.topology()).nodes.every(({ ip, address }) => ip === address.host),
+      'the new addresses',
+    );
+    expect(await placesOfMasters()).toEqual(places);
     await callOwner(live, 'SET', 'b', 'value');
     const failovers = async (...flags: string[]): Promise<number> => {
       const { code, stdout } = await trib(['failover', seed, ...flags, '--json']);
