@@ -8,6 +8,15 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 type Arg = string | Buffer | number;
 export type Command = readonly Arg[];
 
+/** Commands that the caller has encoded, which is faster for many of one kind. They must not contain passwords. */
+export interface EncodedCommands {
+  /** For messages: "RESTORE". */
+  readonly name: string;
+  /** Number of commands. */
+  readonly length: number;
+  readonly bytes: Buffer;
+}
+
 /** Bulk and simple strings are Buffers. Inside arrays and pipelines, errors are values and not thrown. */
 export type Reply = Buffer | number | null | ReplyError | Reply[];
 

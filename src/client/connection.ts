@@ -9,7 +9,15 @@ import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { isMaxClients } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, encodeCommands, nameOf, type Reply, ReplyError } from './command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  type EncodedCommands,
+  encodeCommands,
+  nameOf,
+  type Reply,
+  ReplyError,
+} from './command.ts';
 import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
@@ -127,9 +135,9 @@ export class Connection {
    * ConnectionLost if the connection breaks. Throws a TribError ("timeout") if no further data arrives for
    * `timeoutMs`, and closes the connection, because a late reply would be taken for the reply to the next command.
    */
-  send(commands: readonly Command[], timeoutMs: number): Promise<Reply[]> {
+  send(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
     if (this.#end !== undefined) return Promise.reject(this.#end);
-    const [first] = commands;
+    const first = 'bytes' in commands ? [commands.name] : commands[0];
     if (first === undefined) return Promise.resolve([]);
     return new Promise((resolve, reject) => {
       const sentMs = this.#clock.monotonicMs();
@@ -153,7 +161,7 @@ export class Connection {
         timer: wait(timeoutMs),
       };
       this.#pending.push(batch);
-      this.#socket.write(encodeCommands(commands));
+      this.#socket.write('bytes' in commands ? commands.bytes : encodeCommands(commands));
     });
   }
 

@@ -14,7 +14,15 @@ import {
   isSentinelInfo,
   needsNoPassword,
 } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal, withoutSecrets } from './command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  type EncodedCommands,
+  type Reply,
+  ReplyError,
+  refusal,
+  withoutSecrets,
+} from './command.ts';
 import { Connection } from './connection.ts';
 import type { TlsSettings } from './tls.ts';
 
@@ -138,14 +146,17 @@ export class NodeClient {
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
-  async pipeline(commands: readonly Command[], options: RequestOptions = {}): Promise<Reply[]> {
+  async pipeline(
+    commands: readonly Command[] | EncodedCommands,
+    options: RequestOptions = {},
+  ): Promise<Reply[]> {
     const timeoutMs = options.timeoutMs ?? this.#options.replyTimeoutMs;
     const startMs = this.#clock.monotonicMs();
     for (let delayMs = firstRetryDelayMs; ; delayMs = Math.min(delayMs * 2, maxRetryDelayMs)) {
       try {
         const replies = await (await this.connect(timeoutMs)).send(commands, timeoutMs);
         this.#hasReplied = true;
-        return withoutSecrets(commands, replies);
+        return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
       } catch (error) {
         // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
         // wrong.

@@ -5,7 +5,7 @@
 import type { ClientPool } from '../client/pool.ts';
 import { slotOwners } from '../cluster/topology.ts';
 import { type Clock, delay } from '../core/clock.ts';
-import { type Address, formatAddress, parseAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, parseAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { survey } from './survey.ts';
 
 /** The redirection of a key in an error reply. */
@@ -44,7 +44,7 @@ export class SlotOwners {
   }
 
   learn({ slot, address }: Redirection): void {
-    this.#owners[slot] = address;
+    this.#owners[slot] = this.#seeds.find((known) => sameAddress(known, address)) ?? address;
   }
 
   /** Surveys the cluster again, at a limited rate. Throws a TribError if no node answers. */

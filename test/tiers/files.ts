@@ -15,7 +15,7 @@ export const unitFiles = [
   'node/clients/{acl/rules,pubsub/model}',
   'node/cluster/{atomic/slot-sender,bus/election}',
   'node/commands/*/{arguments,call-timer,histogram,keys,long-double,model,write-stream}',
-  'node/config/{glob,load,log,value}',
+  'node/config/{load,log,value}',
   'node/keyspace/**/!(memory)',
   'node/persistence/{background-work,snapshot,aof/manifest,aof/writer}',
   'node/replication/{backlog,master-link,master-side}',

@@ -51,7 +51,9 @@ export async function findMissing(
     const other = reply instanceof ReplyError ? redirectionIn(reply.message, owner.address) : undefined;
     return (other === undefined ? reply : await ask(other.address, ['ASKING'])) === 0;
   };
-  const keys = batches.flatMap(({ database, keys: own = [] }) => own.map((key) => ({ database, key })));
+  const keys = batches.flatMap(({ database, keys: own = [] }) =>
+    own.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),
+  );
   const missing = await Promise.all(keys.map(({ database, key }) => isMissing(database, key)));
   return [...new Set(keys.filter((_, index) => missing[index]).map(keyName))];
 }

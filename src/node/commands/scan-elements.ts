@@ -1,6 +1,6 @@
 /** HSCAN, SSCAN and ZSCAN. Source: Redis db.c scanGenericCommand. */
 import { array, bulk } from '../../protocol/resp/encode.ts';
-import { globMatches } from '../config/glob.ts';
+import { globMatches } from '../../protocol/text/glob.ts';
 import type { TypeRow } from '../keyspace/types/row.ts';
 import type { Collection } from '../keyspace/value.ts';
 import { collectionToRead } from './collection.ts';

@@ -6,8 +6,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
+import { globMatches } from '../../protocol/text/glob.ts';
 import type { Directive } from './directive.ts';
-import { globMatches } from './glob.ts';
 import { fromPath, systemErrorText, toPath } from './special.ts';
 import type { ConfigStore } from './store.ts';
 import { quote, trimLine } from './value.ts';

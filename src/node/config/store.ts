@@ -4,10 +4,10 @@
  * Source: Redis config.c configSetCommand, configGetCommand, lookupConfig.
  */
 
+import { globMatches } from '../../protocol/text/glob.ts';
 import type { Config } from './config.ts';
 import type { Directive } from './directive.ts';
 import { directiveTable } from './directives.ts';
-import { globMatches } from './glob.ts';
 import { isRefusal, type RewriteLine } from './kinds.ts';
 import { lacks, type Release, reportedRelease, type Since } from './releases.ts';
 

@@ -21,16 +21,24 @@ const CHECKSUM_BYTES = 8;
 const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES;
 
 /** Builds the payload for RESTORE. */
-export function payloadOf({ type, body }: RawObject): Buffer {
-  const end = 1 + body.length;
-  const payload = Buffer.allocUnsafe(end + FOOTER_BYTES);
-  payload[0] = byteOfType(type);
-  body.copy(payload, 1);
-  payload.writeUInt16LE(payloadVersionOf(type), end);
-  const crc = new Crc64().update(payload, 0, end + VERSION_BYTES);
-  payload.writeUInt32LE(crc.low, end + VERSION_BYTES);
-  payload.writeUInt32LE(crc.high, end + VERSION_BYTES + 4);
+export function payloadOf(object: RawObject): Buffer {
+  const payload = Buffer.allocUnsafe(payloadBytes(object));
+  writePayload(object, payload, 0);
   return payload;
+}
+
+export function payloadBytes({ body }: RawObject): number {
+  return 1 + body.length + FOOTER_BYTES;
+}
+
+/** Returns the offset after the payload. */
+export function writePayload({ type, body }: RawObject, into: Buffer, start: number): number {
+  into[start] = byteOfType(type);
+  into.set(body, start + 1);
+  const end = into.writeUInt16LE(payloadVersionOf(type), start + 1 + body.length);
+  const crc = new Crc64().update(into, start, end);
+  into.writeUInt32LE(crc.low, end);
+  return into.writeUInt32LE(crc.high, end + 4);
 }
 
 /** Splits a DUMP payload, without checking its checksum. Returns undefined if it is too short. */

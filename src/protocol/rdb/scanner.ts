@@ -25,7 +25,7 @@ export class RdbScanner {
   #declaredKeys = 0;
   readonly #walk: RdbWalk;
 
-  constructor(options: Pick<WalkOptions, 'anyVersion'> = {}) {
+  constructor(options: Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> = {}) {
     this.#walk = new RdbWalk(
       {
         aux: () => {},

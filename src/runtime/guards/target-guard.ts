@@ -44,8 +44,8 @@ export interface Caller {
 
 export interface KeyBatch {
   readonly database: number;
-  /** Undefined for an atomic migration. */
-  readonly keys: readonly Buffer[] | undefined;
+  /** Strings are latin1. Undefined for an atomic migration. */
+  readonly keys: readonly (Buffer | string)[] | undefined;
 }
 
 interface Pending extends KeyBatch {

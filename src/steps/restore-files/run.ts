@@ -6,15 +6,14 @@
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
-import { objectFor } from '../../protocol/rdb/older-formats.ts';
-import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { SlotOwners } from '../../survey/slot-owners.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { KeyWriter } from './key-writer.ts';
+import { entryFor } from '../../transfer/write/entries.ts';
+import { KeyWriter } from '../../transfer/write/key-writer.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;
@@ -30,7 +29,7 @@ export async function restoreFiles(
   const owners = new SlotOwners(context.pool, context.clock, addresses);
   await owners.refresh();
   const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, addresses));
-  const writer = new KeyWriter(owners, payloadVersion, context);
+  const writer = new KeyWriter({ owners, payloadVersion, replace: context.moveOptions.replace }, context);
   const restoring = new Restoring({ files, allDatabases, payloadVersion }, writer, context);
   const { written, already, expired, differing } = await restoring.run();
   await untilReplicated(context);
@@ -95,22 +94,17 @@ class Restoring {
   async #readFile({ file }: VerifiedFile): Promise<void> {
     const { clock } = this.#context;
     for await (const items of readItems(file)) {
+      const nowMs = clock.nowMs();
+      if (this.#ends) return;
       for (const item of items) {
         if (item.kind !== 'key' || (item.key.db !== 0 && !this.#request.allDatabases)) continue;
-        if (this.#ends) return;
         this.#read++;
-        await this.#restore(item.key);
+        const entry = entryFor(this.#request.payloadVersion, item.key, nowMs);
+        if (entry.object === undefined) this.#expired++;
+        else if (!this.#writer.add(entry)) await this.#writer.drain();
       }
       if (clock.monotonicMs() - this.#reportedMs > progressEveryMs) this.#reportProgress();
     }
-  }
-
-  async #restore(key: RdbKey): Promise<void> {
-    const nowMs = this.#context.clock.nowMs();
-    const isOver = key.expireAtMs !== -1 && key.expireAtMs <= nowMs;
-    const object = isOver ? undefined : objectFor(this.#request.payloadVersion, key.object, nowMs);
-    if (object === undefined) this.#expired++;
-    else await this.#writer.add({ ...key, object });
   }
 
   #reportProgress(): void {

@@ -43,7 +43,7 @@ export async function verifyFile(
   }
   let [keys, otherKeys] = [0, 0];
   const functions: string[] = [];
-  const scanner = new RdbScanner({ anyVersion: true });
+  const scanner = scannerOfSummedFile();
   for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2), scanner)) {
     for (const item of items) {
       if (item.kind === 'function') {
@@ -75,11 +75,15 @@ export async function refuseChanged(verified: VerifiedFile): Promise<void> {
   });
 }
 
-/** Reads the items of a file in order, one chunk at a time. Throws a TribError. */
+function scannerOfSummedFile(): RdbScanner {
+  return new RdbScanner({ anyVersion: true, checksum: false });
+}
+
+/** Reads the items of a verified file in order, one chunk at a time. Throws a TribError. */
 export async function* readItems(
   file: string,
   onBytes: (bytes: number) => void = () => {},
-  scanner = new RdbScanner({ anyVersion: true }),
+  scanner = scannerOfSummedFile(),
 ): AsyncGenerator<readonly RdbItem[], void> {
   try {
     for await (const chunk of chunksOf(file, onBytes)) yield scanner.feed(chunk);

@@ -2,10 +2,11 @@
  * Checks commands, keys and channels against one ACL selector. selector-rules.ts parses its rules.
  * Source: Redis acl.c aclSelector, ACLSelectorCheckCmd, ACLSelectorCheckKey, ACLCheckChannelAgainstList.
  */
+
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { keyReferences } from '../../commands/table/keys.ts';
 import type { KeySpec } from '../../commands/table/row.ts';
 import type { Command } from '../../commands/table/table.ts';
-import { globMatches } from '../../config/glob.ts';
 import { channelsOf } from './channels.ts';
 import type { CommandIndex } from './command-index.ts';
 import { CommandRights } from './command-rights.ts';

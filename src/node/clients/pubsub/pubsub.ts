@@ -5,7 +5,7 @@
  */
 
 import type { RespVersion } from '../../../protocol/resp/encode.ts';
-import { globMatches } from '../../config/glob.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { textBytes } from '../../keyspace/types/memory.ts';
 import type { Client } from '../client.ts';
 import { message, patternMessage, subscribed, unsubscribed } from './messages.ts';

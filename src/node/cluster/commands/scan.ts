@@ -6,9 +6,9 @@
  */
 import { array, bulk, error } from '../../../protocol/resp/encode.ts';
 import { keySlot, SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { parseScanOptions } from '../../commands/scan-arguments.ts';
 import { type CommandRow, keys, type Reply } from '../../commands/table/row.ts';
-import { globMatches } from '../../config/glob.ts';
 import type { Database } from '../../keyspace/database.ts';
 import type { Entry } from '../../keyspace/entry.ts';
 import { typeOf, typeRows } from '../../keyspace/types/types.ts';

@@ -4,7 +4,7 @@
  */
 
 import { array, bulk, bulkArray, bulkOrNull, error, simple } from '../../../protocol/resp/encode.ts';
-import { globMatches } from '../../config/glob.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import type { Entry } from '../../keyspace/entry.ts';
 import { typeOf, typeRows } from '../../keyspace/types/types.ts';
 import type { Context } from '../dispatch/context.ts';

@@ -1,6 +1,6 @@
 /** COMMAND and its subcommands. Source: Redis server.c commandCommand, commandListCommand, getKeysSubcommandImpl. */
 import { array, bulk, bulkArray, error, integer, map, nullBulk } from '../../../protocol/resp/encode.ts';
-import { globMatches } from '../../config/glob.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import type { CommandContext } from '../node.ts';
 import { aclCategories, categoriesOf } from './categories.ts';
 import { infoReply, keyFlagsReply } from './describe.ts';

@@ -13,10 +13,10 @@ import {
   set,
   simple,
 } from '../../../protocol/resp/encode.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { unknownSubcommand } from '../../commands/table/errors.ts';
 import { helpReply } from '../../commands/table/help.ts';
 import type { CommandRow, Reply } from '../../commands/table/row.ts';
-import { globMatches } from '../../config/glob.ts';
 import type { FunctionLibrary } from '../libraries.ts';
 import type { Context } from '../node.ts';
 import { dumpLibraries, readLibraries } from '../payload.ts';

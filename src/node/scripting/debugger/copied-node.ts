@@ -6,11 +6,11 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { integer } from '../../../protocol/resp/encode.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import type { Client } from '../../clients/client.ts';
 import type { WriteTargets } from '../../commands/dispatch/write-stream.ts';
 import { keysOf } from '../../commands/table/keys.ts';
 import { type Command, flagBits, hasWrongArity } from '../../commands/table/table.ts';
-import { globMatches } from '../../config/glob.ts';
 import type { Database } from '../../keyspace/database.ts';
 import type { Entry } from '../../keyspace/entry.ts';
 import { typeOf } from '../../keyspace/types/types.ts';

@@ -14,10 +14,10 @@ import {
   OK,
   simple,
 } from '../../../protocol/resp/encode.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { parseInteger } from '../../commands/table/arguments.ts';
 import { NOT_AN_INTEGER } from '../../commands/table/errors.ts';
 import { BLOCKED, type Handler, type Reply } from '../../commands/table/row.ts';
-import { globMatches } from '../../config/glob.ts';
 import { announcedHost } from '../machine/address.ts';
 import type { Instance, Master, Replica } from '../machine/instances.ts';
 import type { Refusal } from '../machine/machine.ts';

@@ -3,7 +3,7 @@
  * Source: Redis 7.0 sentinel.c sentinelCommand, sentinelConfigSetCommand.
  */
 import { parseInt64 } from '../../../core/int64.ts';
-import { globMatches } from '../../config/glob.ts';
+import { globMatches } from '../../../protocol/text/glob.ts';
 import { isPort, resolve } from './address.ts';
 import { report } from './events.ts';
 import { startFailover } from './failover.ts';

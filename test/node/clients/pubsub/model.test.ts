@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Client } from '../../../../src/node/clients/client.ts';
 import type { SubscriptionKind } from '../../../../src/node/clients/pubsub/pubsub.ts';
 import { PubSub } from '../../../../src/node/clients/pubsub/pubsub.ts';
-import { globMatches } from '../../../../src/node/config/glob.ts';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
+import { globMatches } from '../../../../src/protocol/text/glob.ts';
 
 /** A client that counts received messages. */
 class Listener {

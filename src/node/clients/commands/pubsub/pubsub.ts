@@ -1,10 +1,10 @@
 /** Implements PUBSUB. Source: Redis pubsub.c pubsubCommand. */
 
 import { array, bulk, bulkArray, integer } from '../../../../protocol/resp/encode.ts';
+import { globMatches } from '../../../../protocol/text/glob.ts';
 import { unknownSubcommand } from '../../../commands/table/errors.ts';
 import { helpReply } from '../../../commands/table/help.ts';
 import type { CommandRow, Handler } from '../../../commands/table/row.ts';
-import { globMatches } from '../../../config/glob.ts';
 import type { Context } from '../../node.ts';
 import type { SubscriptionKind } from '../../pubsub/pubsub.ts';
 

@@ -4,10 +4,18 @@
  * differs. Source: https://redis.io/commands/restore, Redis cluster.c restoreCommand.
  */
 
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  type EncodedCommands,
+  type Reply,
+  ReplyError,
+  refusal,
+} from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { isSameObject, objectOfPayload } from '../../protocol/rdb/raw-object.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import {
@@ -19,8 +27,9 @@ import {
 import type { StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
-import { refuseOversized } from '../../transfer/migrate/oversized.ts';
-import { Patience } from '../../transfer/migrate/patience.ts';
+import { refuseOversized } from '../migrate/oversized.ts';
+import { Patience } from '../migrate/patience.ts';
+import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries } from './entries.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
@@ -33,19 +42,15 @@ interface Place {
   readonly db: number;
 }
 
-/** A key with its RESTORE command. */
-export interface Entry {
-  readonly db: number;
-  readonly key: Buffer;
-  readonly slot: number;
-  readonly payload: Buffer;
-  /** Unix ms; -1 without a time to live. */
-  readonly expireAtMs: number;
-  readonly command: Command;
+export interface Destination extends Encoding {
+  readonly owners: Pick<SlotOwners, 'of' | 'learn' | 'refresh'>;
+  /** Receives the keys whose values a master cannot read. Without it, such a key is an error. */
+  readonly onUnreadable?: (entry: Entry, reply: string) => void;
 }
 
 export interface KeysWritten {
   written: number;
+  deleted: number;
   /** Keys that existed with the same value and time to live. */
   already: number;
   /** Keys that existed with another value or time to live. */
@@ -53,13 +58,13 @@ export interface KeysWritten {
 }
 
 export class KeySender {
-  readonly result: KeysWritten = { written: 0, already: 0, differing: [] };
+  readonly result: KeysWritten = { written: 0, deleted: 0, already: 0, differing: [] };
   readonly #context: StepContext;
-  readonly #owners: SlotOwners;
+  readonly #destination: Destination;
   #isStopped = false;
 
-  constructor(owners: SlotOwners, context: StepContext) {
-    this.#owners = owners;
+  constructor(destination: Destination, context: StepContext) {
+    this.#destination = destination;
     this.#context = context;
   }
 
@@ -84,48 +89,57 @@ export class KeySender {
         this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });
       await patience.pause();
       // The failed node may no longer be the master.
-      if (round.reason !== '') await this.#owners.refresh().catch(() => {});
+      if (round.reason !== '') await this.#destination.owners.refresh().catch(() => {});
     }
   }
 
   #byPlace(entries: readonly Entry[], round: Round): [Place, Entry[]][] {
-    const groups = new Map<string, [Place, Entry[]]>();
+    const groups = new Map<Address, Entry[][]>();
     for (const entry of entries) {
-      const owner = this.#owners.of(entry.slot);
+      const owner = this.#destination.owners.of(keySlot(entry.key));
       if (owner === undefined) {
-        round.retry(entry, `slot ${entry.slot} has no master`);
+        round.retry(entry, `slot ${keySlot(entry.key)} has no master`);
         continue;
       }
-      const place = { address: owner, db: entry.db };
-      const group = groups.get(nameOf(place));
-      if (group === undefined) groups.set(nameOf(place), [place, [entry]]);
-      else group[1].push(entry);
+      const byDatabase = groups.get(owner) ?? [];
+      if (byDatabase.length === 0) groups.set(owner, byDatabase);
+      byDatabase[entry.db] ??= [];
+      byDatabase[entry.db]?.push(entry);
     }
-    return [...groups.values()];
+    return [...groups].flatMap(([address, byDatabase]) =>
+      byDatabase.flatMap((group, db): [Place, Entry[]][] => [[{ address, db }, group]]),
+    );
+  }
+
+  #encode(entries: readonly Entry[], asking = false): EncodedCommands {
+    return encodeEntries(entries, this.#destination, this.#context.clock.nowMs(), asking);
   }
 
   async #send(place: Place, entries: readonly Entry[], round: Round): Promise<void> {
-    const replies = await this.#ask(
-      place,
-      entries.map(({ command }) => command),
-      round,
-      entries,
-    );
+    const replies = await this.#ask(place, this.#encode(entries), round, entries);
     if (replies === undefined) {
       for (const entry of entries) round.retry(entry, round.reason);
       return;
     }
     const busy: Entry[] = [];
     let written = 0;
-    for (const [index, entry] of entries.entries()) {
-      const reply = replies[index] ?? null;
-      if (!(reply instanceof ReplyError)) written++;
+    let index = 0;
+    for (const entry of entries) {
+      const reply = replies[index++] ?? null;
+      if (!(reply instanceof ReplyError)) written += this.#count(entry, reply);
       else if (isBusyKeyError(reply.message)) busy.push(entry);
       else if (reply.code === 'ASK') written += await this.#sendAsking(place, entry, reply, round);
       else this.#judge(place, entry, reply, round);
     }
     if (written > 0) this.#reportWritten(place.address, written);
     if (busy.length > 0) await this.#compare(place, busy, round);
+  }
+
+  /** Returns 1 if the entry was written. */
+  #count({ object }: Entry, reply: Reply): number {
+    if (object !== undefined) return 1;
+    this.result.deleted += Number(reply);
+    return 0;
   }
 
   /** Sends the entry to the node that imports the slot. Returns 1 if it was written. */
@@ -136,12 +150,12 @@ export class KeySender {
     round: Round,
   ): Promise<number> {
     const address = redirectionIn(redirected.message, owner)?.address;
-    if (address === undefined) throw refusal(owner, entry.command, redirected);
+    if (address === undefined) throw refusal(owner, [commandOf(entry)], redirected);
     const target = { address, db };
-    const replies = await this.#ask(target, [['ASKING'], entry.command], round, [entry]);
+    const replies = await this.#ask(target, this.#encode([entry], true), round, [entry]);
     const reply = replies?.[1] ?? null;
     if (replies === undefined) round.retry(entry, round.reason);
-    else if (!(reply instanceof ReplyError)) return 1;
+    else if (!(reply instanceof ReplyError)) return this.#count(entry, reply);
     else if (isBusyKeyError(reply.message)) await this.#compareSome(target, [entry], round, true);
     else this.#judge(target, entry, reply, round);
     return 0;
@@ -150,7 +164,7 @@ export class KeySender {
   /** Undefined if the node is unreachable at present. `written`: the entries that the commands write. */
   async #ask(
     { address, db }: Place,
-    commands: readonly Command[],
+    commands: readonly Command[] | EncodedCommands,
     round: Round,
     written: readonly Entry[] = [],
   ): Promise<readonly Reply[] | undefined> {
@@ -183,7 +197,7 @@ export class KeySender {
   }
 
   #refuseOversized(address: Address, entries: readonly Entry[], failure: string): Promise<void> {
-    const sizes = entries.map(({ key, payload }) => ({ key, bytes: payload.length }));
+    const sizes = entries.map((entry) => ({ key: Buffer.from(entry.key, 'latin1'), bytes: bytesOf(entry) }));
     return refuseOversized(this.#context.pool.at(address), sizes, failure);
   }
 
@@ -191,7 +205,7 @@ export class KeySender {
   #judge({ address }: Place, entry: Entry, reply: ReplyError, round: Round): void {
     const moved = redirectionIn(reply.message, address);
     if (moved?.kind === 'MOVED') {
-      this.#owners.learn(moved);
+      this.#destination.owners.learn(moved);
       round.retry(entry, '');
       return;
     }
@@ -201,21 +215,22 @@ export class KeySender {
       return;
     }
     const name = formatAddress(address);
-    const key = escapeBytes(entry.key);
+    const key = escapeBytes(Buffer.from(entry.key, 'latin1'));
     if (isOutOfMemory(reply.message)) throw outOfMemory(address, `It refused the key "${key}".`);
-    if (isUnreadablePayload(reply.message)) {
+    if (!isUnreadablePayload(reply.message)) throw refusal(address, [commandOf(entry)], reply);
+    if (this.#destination.onUnreadable === undefined) {
       throw new TribError('failed', `${name} cannot restore the key "${key}": ${reply.message}.`, {
         hint: 'The value may come from a newer server version.',
       });
     }
-    throw refusal(address, entry.command, reply);
+    this.#destination.onUnreadable(entry, reply.message);
   }
 
   /** Compares keys that already exist, in portions, to limit the values in memory. */
   async #compare(place: Place, entries: readonly Entry[], round: Round): Promise<void> {
     for (let start = 0; start < entries.length; ) {
       let [end, bytes] = [start, 0];
-      while (end < entries.length && bytes < batchBytes) bytes += entries[end++]?.payload.length ?? 0;
+      while (end < entries.length && bytes < batchBytes) bytes += bytesOf(entries[end++] as Entry);
       await this.#compareSome(place, entries.slice(start, end), round);
       start = end;
     }
@@ -224,7 +239,9 @@ export class KeySender {
   /** `asking`: the node imports the slots of the keys. */
   async #compareSome(place: Place, entries: readonly Entry[], round: Round, asking = false): Promise<void> {
     const prefix: readonly Command[] = asking ? [['ASKING']] : [];
-    const commands = entries.flatMap(({ key }) => [...prefix, ['DUMP', key], ...prefix, ['PTTL', key]]);
+    const commands = entries
+      .map(({ key }) => Buffer.from(key, 'latin1'))
+      .flatMap((key) => [...prefix, ['DUMP', key], ...prefix, ['PTTL', key]]);
     const answers = await this.#ask(place, commands, round);
     const replies = asking ? answers?.filter((_, index) => index % 2 === 1) : answers;
     for (const [index, entry] of entries.entries()) {
@@ -233,12 +250,12 @@ export class KeySender {
       // The key or its node has gone meanwhile.
       else if (!Buffer.isBuffer(payload)) round.retry(entry, round.reason);
       else if (this.#isSame(entry, payload, Number(ttlMs))) this.result.already++;
-      else this.result.differing.push(entry.key);
+      else this.result.differing.push(Buffer.from(entry.key, 'latin1'));
     }
   }
 
   #isSame(entry: Entry, payload: Buffer, ttlMs: number): boolean {
-    const [own, found] = [objectOfPayload(entry.payload), objectOfPayload(payload)];
+    const [own, found] = [entry.object, objectOfPayload(payload)];
     const nowMs = this.#context.clock.nowMs();
     if (own === undefined || found === undefined || !isSameObject(own, found, nowMs)) return false;
     if (entry.expireAtMs === -1 || ttlMs < 0) return entry.expireAtMs === -1 && ttlMs < 0;
@@ -250,10 +267,6 @@ export class KeySender {
     this.result.written += keys;
     this.#context.emit({ type: 'keys-written', target, keys });
   }
-}
-
-export function nameOf({ address, db }: Place): string {
-  return `${formatAddress(address)}/${db}`;
 }
 
 /** Entries that one attempt leaves for the next. */

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { globMatches } from '../../../src/node/config/glob.ts';
+import { globMatches } from '../../../src/protocol/text/glob.ts';
 
 const cases: readonly (readonly [pattern: string, text: string, matches: boolean])[] = [
   ['*', 'anything', true],

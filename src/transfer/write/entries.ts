@@ -1,0 +1,117 @@
+/**
+ * Encodes the commands that write keys. Writes them straight into one buffer: an array and a payload for each key
+ * would take longer than the server needs to execute them. Pure.
+ */
+import type { EncodedCommands } from '../../client/command.ts';
+import { objectFor } from '../../protocol/rdb/older-formats.ts';
+import { payloadBytes, type RawObject, writePayload } from '../../protocol/rdb/raw-object.ts';
+import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
+
+export interface KeyName {
+  readonly db: number;
+  /** Latin1, one character per byte. */
+  readonly key: string;
+}
+
+/** The state that a key is to have. */
+export interface Entry extends KeyName {
+  /** Undefined: the key does not exist. */
+  readonly object: RawObject | undefined;
+  /** Unix ms; -1 without a time to live. */
+  readonly expireAtMs: number;
+  readonly idleSeconds?: number;
+  readonly frequency?: number;
+}
+
+export interface Encoding {
+  /** The newest that every master accepts. */
+  readonly payloadVersion: number;
+  /** Overwrite keys that exist. */
+  readonly replace: boolean;
+}
+
+export function absent({ db, key }: KeyName): Entry {
+  return { db, key, object: undefined, expireAtMs: -1 };
+}
+
+/** The entry in a format of `payloadVersion`, without what has expired. Throws like `objectFor`. */
+export function entryFor(payloadVersion: number, entry: Entry, nowMs: number): Entry {
+  if (entry.object === undefined) return entry;
+  if (entry.expireAtMs !== -1 && entry.expireAtMs <= nowMs) return absent(entry);
+  const object = objectFor(payloadVersion, entry.object, nowMs);
+  return object === entry.object ? entry : { ...entry, object };
+}
+
+export function bytesOf({ object }: Entry): number {
+  return object === undefined ? 0 : payloadBytes(object);
+}
+
+export function commandOf({ object }: Entry): string {
+  return object === undefined ? 'UNLINK' : 'RESTORE';
+}
+
+/** Enough for all words of ASKING and RESTORE but key and payload. */
+const framingBytes = 200;
+const noWords: readonly string[] = [];
+
+/** `asking`: ASKING precedes each command. */
+export function encodeEntries(
+  entries: readonly Entry[],
+  { payloadVersion, replace }: Encoding,
+  nowMs: number,
+  asking: boolean,
+): EncodedCommands {
+  const takesOptions = takesRestoreOptions(payloadVersion);
+  const into = Buffer.allocUnsafe(
+    entries.reduce((sum, entry) => sum + framingBytes + entry.key.length + bytesOf(entry), 0),
+  );
+  let at = 0;
+  for (const entry of entries) {
+    const { key, object, expireAtMs } = entry;
+    if (asking) at = writeWord('ASKING', into, writeLength(ARRAY, 1, into, at));
+    const options = takesOptions ? optionsOf(entry) : noWords;
+    at = writeLength(ARRAY, object === undefined ? 2 : (replace ? 5 : 4) + options.length, into, at);
+    at = writeWord(key, into, writeWord(commandOf(entry), into, at));
+    if (object === undefined) continue;
+    const ttl = expireAtMs === -1 ? '0' : String(takesOptions ? expireAtMs : Math.max(1, expireAtMs - nowMs));
+    at = writeLength(BULK, payloadBytes(object), into, writeWord(ttl, into, at));
+    at = endLine(into, writePayload(object, into, at));
+    for (const word of options) at = writeWord(word, into, at);
+    if (replace) at = writeWord('REPLACE', into, at);
+  }
+  return { name: 'RESTORE', length: entries.length * (asking ? 2 : 1), bytes: into.subarray(0, at) };
+}
+
+/** Arguments of RESTORE for the expiry and the usage of a key. */
+function optionsOf({ expireAtMs, idleSeconds = -1, frequency = -1 }: Entry): readonly string[] {
+  const usage =
+    frequency >= 0 ? ['FREQ', `${frequency}`] : idleSeconds >= 0 ? ['IDLETIME', `${idleSeconds}`] : noWords;
+  return expireAtMs === -1 ? usage : ['ABSTTL', ...usage];
+}
+
+const ARRAY = 0x2a;
+const BULK = 0x24;
+const ZERO = 0x30;
+
+// These return the offset after what they wrote.
+
+function writeWord(text: string, into: Buffer, start: number): number {
+  let at = writeLength(BULK, text.length, into, start);
+  for (let index = 0; index < text.length; index++) into[at++] = text.charCodeAt(index);
+  return endLine(into, at);
+}
+
+function writeLength(type: number, length: number, into: Buffer, start: number): number {
+  into[start] = type;
+  let end = start + 2;
+  for (let limit = 10; limit <= length; limit *= 10) end++;
+  for (let at = end - 1, left = length; at > start; at--, left = (left / 10) | 0)
+    into[at] = ZERO + (left % 10);
+  return endLine(into, end);
+}
+
+function endLine(into: Buffer, at: number): number {
+  into[at] = 13;
+  into[at + 1] = 10;
+  return at + 2;
+}
