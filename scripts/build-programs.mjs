@@ -5,6 +5,8 @@ import { build } from 'esbuild';
 
 export const commonJs = {
   format: 'cjs',
+  // Neither jest nor code from the cache of bin/load-program.js can use import().
+  supported: { 'dynamic-import': false },
   define: { 'import.meta.url': 'moduleUrl' },
   banner: { js: "const moduleUrl = require('node:url').pathToFileURL(__filename).href;" },
 };
@@ -104,7 +106,6 @@ export function buildPrograms(outdir, external) {
     outdir,
     write: false,
     metafile: true,
-    supported: { 'dynamic-import': false },
     plugins: [toAscii, apart, noDebugOutput, onDemand],
   });
 }

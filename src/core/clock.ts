@@ -3,11 +3,9 @@
  * simulations. Only files that serve the terminal (test/house/folders.ts) may also call Date.now and
  * setTimeout.
  */
+import { after, every, monotonicMs, nowMs, type Timer } from './real-time.ts';
 
-/** A running timer. `cancel` is idempotent. */
-export interface Timer {
-  cancel(): void;
-}
+export type { Timer };
 
 export interface Clock {
   /** Unix time in milliseconds, like Redis's mstime(). Jumps when the system clock is set. */
@@ -20,18 +18,7 @@ export interface Clock {
   every(periodMs: number, fn: () => void): Timer;
 }
 
-export const systemClock: Clock = {
-  nowMs: () => Date.now(),
-  monotonicMs: () => performance.now(),
-  after(delayMs, fn) {
-    const handle = setTimeout(fn, delayMs);
-    return { cancel: () => clearTimeout(handle) };
-  },
-  every(periodMs, fn) {
-    const handle = setInterval(fn, periodMs);
-    return { cancel: () => clearInterval(handle) };
-  },
-};
+export const systemClock: Clock = { nowMs, monotonicMs, after, every };
 
 /** Longest setTimeout delay; afterLong re-arms for longer ones. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;

@@ -87,7 +87,7 @@ function isDefault(username: string | undefined): boolean {
 }
 
 /** Escapes every byte as \xHH, which avoids quoting problems and keeps the password out of a node's syntax errors. */
-function escaped(text: string): string {
+export function escaped(text: string): string {
   return `"${Buffer.from(text).toString('hex').replace(/../g, '\\x$&')}"`;
 }
 

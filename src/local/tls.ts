@@ -11,6 +11,7 @@ import { holdsCertificate, openTlsSocket, type TlsSettings, tlsSettings } from '
 import type { Clock } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import type { Random } from '../core/random.ts';
+import type { GeneratedCertificates } from './certificates.ts';
 
 /** Absolute paths of PEM files. */
 export interface TlsFiles {
@@ -53,13 +54,17 @@ export function requireNoTlsFolder(dir: string): void {
 
 /** Generates an authority and a certificate. */
 export async function makeTlsFiles(dir: string, clock: Clock, random: Random): Promise<void> {
-  const files = tlsFilesOf(dir, 'made');
   const { generateCertificates } = await import('./certificates.ts');
-  const { authority, cert, key } = await generateCertificates(clock.nowMs(), random);
+  writeTlsFiles(dir, await generateCertificates(clock.nowMs(), random));
+}
+
+export function writeTlsFiles(dir: string, { authority, cert, key }: GeneratedCertificates): TlsFiles {
+  const files = tlsFilesOf(dir, 'made');
   mkdirSync(join(dir, TLS_DIR), { mode: 0o700 });
   writeFileSync(files.cacert, authority, { mode: 0o644 });
   writeFileSync(files.cert, cert, { mode: 0o644 });
   writeFileSync(files.key, key, { mode: 0o600 });
+  return files;
 }
 
 /** Throws a TribError ("usage") if the files cannot be read or used. */

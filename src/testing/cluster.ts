@@ -5,6 +5,7 @@ import { keySlot } from '../protocol/slots/key-slot.ts';
 import { TestGroup } from './group.ts';
 import { HeldSlot } from './held-slot.ts';
 import type { TestNode } from './node.ts';
+import { anArray, checkOptions } from './options.ts';
 import { Snapshot } from './snapshot.ts';
 
 /** The first masters come first in `nodes`. */
@@ -81,8 +82,9 @@ export abstract class TestCluster extends TestGroup {
   async openSlot(
     key: string,
     target: TestNode,
-    { moved = [] }: { readonly moved?: readonly string[] } = {},
+    options: { readonly moved?: readonly string[] } = {},
   ): Promise<HeldSlot> {
+    checkOptions(options, { moved: anArray });
     const slot = slotOf(key);
     const held = new HeldSlot(slot, this.masterOf(key), target, async () => {
       this.#held.delete(held);
@@ -90,7 +92,7 @@ export abstract class TestCluster extends TestGroup {
     });
     // Before it is open, so that `heal` also closes a slot that was opened on one end only.
     this.#held.add(held);
-    await held.open(moved);
+    await held.open(options.moved ?? []);
     return held;
   }
 
@@ -106,8 +108,7 @@ export abstract class TestCluster extends TestGroup {
 
   /** Adds the keys of an RDB file, or of a folder that `trib backup` made. */
   async load(path: string): Promise<void> {
-    const credentials = this.nodes[0]?.credentials;
-    for await (const _ of restore({ seeds: this.addresses, dir: path, credentials }));
+    for await (const _ of restore({ seeds: this.addresses, dir: path, ...this.access.options }));
   }
 
   /** Copies all keys, for `restore`. */

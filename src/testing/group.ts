@@ -1,6 +1,7 @@
 /** What all groups of nodes for tests have in common: clusters, and servers with Sentinels. */
 import { delay, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import type { Access, ClientTls } from './access.ts';
 import type { TestEvent, TestNode } from './node.ts';
 
 const lookEveryMs = 5;
@@ -8,6 +9,16 @@ const lookEveryMs = 5;
 export abstract class TestGroup implements AsyncDisposable {
   /** All nodes, killed ones too. */
   abstract readonly nodes: readonly TestNode[];
+
+  /** For clients. Undefined without a password. */
+  get password(): string | undefined {
+    return this.access.credentials?.password;
+  }
+
+  /** For clients. Undefined without the option `tls`. */
+  get tls(): ClientTls | undefined {
+    return this.access.clientTls;
+  }
 
   /** Commands and promotions since the start or the last `clearEvents`, oldest first. */
   abstract get events(): TestEvent[];
@@ -53,6 +64,7 @@ export abstract class TestGroup implements AsyncDisposable {
   /** Stops all nodes and releases their ports, timers and files. */
   async stop(): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.stop()));
+    this.access.removeFiles();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -67,6 +79,9 @@ export abstract class TestGroup implements AsyncDisposable {
       else await node.restart();
     }
   }
+
+  /** @internal */
+  abstract readonly access: Access;
 
   /** @internal For messages. */
   abstract readonly kind: string;

@@ -36,14 +36,20 @@ export class HeldSlot {
 
   /** Moves the keys back and leaves the slot to the source. */
   async cancel(): Promise<void> {
-    // The source accepts the keys although it is migrating the slot.
-    await this.#moveAll(this.target, this.source);
-    await this.close();
+    // A source that is migrating the slot refuses the keys with ASK. Once it is closed, clients would miss them.
+    const releases = [this.source.holdClients(), this.target.holdClients()];
+    try {
+      await this.close([this.source]);
+      await this.#moveAll(this.target, this.source);
+      await this.close([this.target]);
+    } finally {
+      for (const release of releases) release();
+    }
     await this.#ended();
   }
 
   /** @internal Closes the slot on these nodes, unless they have become replicas. */
-  async close(nodes: readonly TestNode[] = [this.source, this.target]): Promise<void> {
+  async close(nodes: readonly TestNode[]): Promise<void> {
     for (const node of nodes) {
       if (node.role !== 'master') continue;
       await node.call('CLUSTER', 'SETSLOT', this.slot, 'STABLE').catch((error: unknown) => {

@@ -5,12 +5,16 @@ import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import type { Access, ClientTls } from './access.ts';
+import { aBoolean, checkOptions } from './options.ts';
 
 /** Client name of the library's own connections, whose commands are always executed and never reported. */
 export const ownClientName = 'trib-testing';
 
+export const refusals = ['loading', 'out of memory', 'read only', 'disk full'] as const;
+
 /** States in which a server refuses commands. */
-export type Refusal = 'loading' | 'out of memory' | 'read only' | 'disk full';
+export type Refusal = (typeof refusals)[number];
 
 export interface SeenCommand {
   /** In upper case: "GET", or "CLUSTER SLOTS" for a subcommand. */
@@ -54,29 +58,47 @@ export interface RestartOptions {
 
 const migrateTimeoutMs = 5000;
 
-/** The password of the default user in the directives of a node, which trib's own connections need. */
-export function credentialsIn(config: Readonly<Record<string, string>>): Credentials | undefined {
-  const password = config['requirepass'] ?? '';
-  return password === '' ? undefined : { username: undefined, password };
+/** Checks the options, and adds the defaults. */
+export function restartOptions(options: RestartOptions = {}): Required<RestartOptions> {
+  checkOptions(options, { data: aBoolean, nodesConf: aBoolean });
+  const { data = true, nodesConf = true } = options;
+  return { data, nodesConf };
 }
 
 export abstract class TestNode {
   readonly host = '127.0.0.1';
   readonly port: number;
   /** @internal */
+  readonly access: Access;
+  /** @internal */
   readonly credentials: Credentials | undefined;
   readonly #client: NodeClient;
 
   /** @internal */
-  constructor(port: number, credentials: Credentials | undefined) {
+  constructor(port: number, access: Access, credentials: Credentials | undefined) {
     this.port = port;
+    this.access = access;
     this.credentials = credentials;
-    this.#client = new NodeClient(this, { ...defaultClientOptions, credentials }, systemClock);
+    this.#client = new NodeClient(
+      this,
+      { ...defaultClientOptions, ...access.options, credentials },
+      systemClock,
+    );
   }
 
   /** "127.0.0.1:7000" */
   get address(): string {
     return `${this.host}:${this.port}`;
+  }
+
+  /** For clients. Undefined without a password. */
+  get password(): string | undefined {
+    return this.credentials?.password;
+  }
+
+  /** For clients. Undefined without the option `tls`. */
+  get tls(): ClientTls | undefined {
+    return this.access.clientTls;
   }
 
   abstract get isRunning(): boolean;
@@ -148,6 +170,9 @@ export abstract class TestNode {
     if (this.role === 'master') throw new TribError('usage', `${this.address} is already a master.`);
     await this.call('CLUSTER', 'FAILOVER');
   }
+
+  /** @internal Delays the commands of clients, if the node can, until the returned function is called. */
+  abstract holdClients(): () => void;
 
   /** @internal Moves keys to another node, as a reshard does. */
   async migrate(keys: readonly (string | Buffer)[], target: TestNode): Promise<void> {

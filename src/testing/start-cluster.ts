@@ -1,19 +1,30 @@
 /** Starts clusters for tests, in this process or as processes of their own. */
-import { TribError } from '../core/errors.ts';
+
+import { type AccessOptions, secretsFor } from './access.ts';
 import type { TestCluster } from './cluster.ts';
 import { InProcessCluster } from './in-process/cluster.ts';
 import type { ServerVersion } from './in-process/version.ts';
+import {
+  aBoolean,
+  anyConfig,
+  aString,
+  atLeast,
+  aVersion,
+  checkOptions,
+  oneOf,
+  sharedChecks,
+} from './options.ts';
 import { ProcessCluster } from './processes/cluster.ts';
 import { needsTestProcess } from './processes/node.ts';
 
-export interface ClusterOptions {
+export interface ClusterOptions extends AccessOptions {
   /** Default: 3. */
   readonly masters?: number;
   /** Replicas of each master. Default: 0. */
   readonly replicas?: number;
   /** Empty nodes beside the cluster, to test adding them. With these, `masters` may be 0. Default: 0. */
   readonly spares?: number;
-  /** Directives of redis.conf for every node, such as `{ requirepass: 'secret' }`. */
+  /** Directives of redis.conf for every node, such as `{ maxmemory: '100mb' }`. */
   readonly config?: Readonly<Record<string, string>>;
   /** "manual": time passes only with `advance`, so that tests need not wait for keys to expire or masters to fail. */
   readonly clock?: 'system' | 'manual';
@@ -38,16 +49,32 @@ export interface ClusterOptions {
  * await cluster.ready();
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<TestCluster> {
+  checkClusterOptions(options);
   const { masters = 3, replicas = 0, spares = 0, config = {}, clock = 'system', engine, version } = options;
-  if (!Number.isInteger(spares) || spares < 0)
-    throw new TribError('usage', 'A cluster has 0 or more spares.');
-  const minMasters = spares > 0 ? 0 : 1;
-  if (!Number.isInteger(masters) || masters < minMasters || !Number.isInteger(replicas) || replicas < 0)
-    throw new TribError('usage', 'A cluster needs at least 1 master, and 0 or more replicas for each.');
-  if (options.processes === true || engine !== undefined) {
-    if (clock === 'manual') needsTestProcess("clock: 'manual'", 'leave it out');
-    if (version !== undefined) needsTestProcess('version', 'give the path of that server as engine');
-    return ProcessCluster.start({ masters, replicas, spares, config, engine });
-  }
-  return InProcessCluster.start({ masters, replicas, spares, config, clock, version });
+  const shared = { masters, replicas, spares, config, secrets: await secretsFor(options, config) };
+  return hasProcesses(options)
+    ? ProcessCluster.start({ ...shared, engine })
+    : InProcessCluster.start({ ...shared, clock, version });
+}
+
+function hasProcesses({ processes, engine }: ClusterOptions): boolean {
+  return processes === true || engine !== undefined;
+}
+
+/** Throws a TribError ("usage"). */
+export function checkClusterOptions(options: ClusterOptions): void {
+  checkOptions(options, {
+    masters: atLeast(options.spares ? 0 : 1),
+    replicas: atLeast(0),
+    spares: atLeast(0),
+    ...sharedChecks,
+    ...(options.engine !== undefined && { config: anyConfig }),
+    clock: oneOf(['system', 'manual']),
+    version: aVersion,
+    processes: aBoolean,
+    engine: aString,
+  });
+  if (!hasProcesses(options)) return;
+  if (options.clock === 'manual') needsTestProcess("clock: 'manual'", 'leave it out');
+  if (options.version !== undefined) needsTestProcess('version', 'give the path of that server as engine');
 }

@@ -1,7 +1,7 @@
 /** A cluster as a fixture of vitest: `import { clusterTest } from 'trib/vitest'`. */
 import { type TestAPI, test } from 'vitest';
 import type { TestCluster } from './cluster.ts';
-import { type ClusterOptions, startCluster } from './start-cluster.ts';
+import { type ClusterOptions, checkClusterOptions, startCluster } from './start-cluster.ts';
 
 /**
  * Returns a `test` with a cluster, which the tests of a file share. After each test its faults end and its keys are
@@ -14,6 +14,7 @@ import { type ClusterOptions, startCluster } from './start-cluster.ts';
  * });
  */
 export function clusterTest(options: ClusterOptions = {}): TestAPI<{ cluster: TestCluster }> {
+  checkClusterOptions(options);
   return test.extend<{ started: TestCluster; cluster: TestCluster }>({
     started: [
       // biome-ignore lint/correctness/noEmptyPattern: vitest reads the names of the fixtures that this one needs

@@ -34,10 +34,11 @@ describe('source files', () => {
     expect(long.map(({ name }) => name)).toEqual([]);
   });
 
-  it('use core/clock.ts for time and timers', () => {
-    const systemTime = /(?<![.\w])(?:Date\.now|setTimeout|setInterval|performance\.now)\b/;
+  it('use core/clock.ts and core/real-time.ts for time and timers', () => {
+    const systemTime =
+      /(?<![.\w])(?:Date\.now|setTimeout|setInterval|setImmediate|queueMicrotask|process\.nextTick|performance\.now)\b/;
     const violations = sources
-      .filter(({ name }) => name !== 'src/core/clock.ts' && roleOf(join(root, name)) !== 'terminal')
+      .filter(({ name }) => name !== 'src/core/real-time.ts' && roleOf(join(root, name)) !== 'terminal')
       .filter(({ text }) => systemTime.test(text.replace(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, '')));
     expect(violations.map(({ name }) => name)).toEqual([]);
   });

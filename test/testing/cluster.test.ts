@@ -182,6 +182,39 @@ describe('startCluster', () => {
     expect(await owner.call('EXISTS', 'session')).toBe(0);
   });
 
+  it.each(['1000', '15000'])(
+    'a month passes, and replaces only a killed master (node timeout %s)',
+    async (timeout) => {
+      cluster = await startCluster({
+        clock: 'manual',
+        replicas: 1,
+        config: { 'cluster-node-timeout': timeout },
+      });
+      const monthMs = 30 * 86_400_000;
+      const owner = cluster.masterOf('k');
+      await owner.call('SET', 'k', 'v', 'PX', monthMs);
+      await owner.call('SET', '{k}later', 'v', 'PX', monthMs + 5000);
+      await cluster.masters.find((node) => node !== owner)?.kill();
+      await cluster.advance(monthMs);
+      expect([await owner.call('GET', 'k'), await owner.call('TTL', '{k}later')]).toEqual([null, 5]);
+      expect(cluster.events.filter(({ type }) => type === 'promoted')).toHaveLength(1);
+      expect(await cluster.replicasOf(owner)[0]?.call('DBSIZE')).toBe(1);
+    },
+  );
+
+  it('cancels a half-moved slot while a client writes to it', async () => {
+    const redis = await start({ replicas: 1 });
+    await redis.mset('{k}moved', 100, '{k}stays', 'v');
+    const owner = cluster.masterOf('k');
+    const target = cluster.masters.find((node) => node !== owner) ?? owner;
+    const held = await cluster.openSlot('k', target, { moved: ['{k}moved'] });
+    const cancelled = held.cancel();
+    for (let count = 101; count <= 120; count++) expect(await redis.incr('{k}moved')).toBe(count);
+    await cancelled;
+    expect(await owner.call('MGET', '{k}moved', '{k}stays')).toEqual(['120', 'v']);
+    expect([await target.call('DBSIZE'), await problems()]).toEqual([0, []]);
+  });
+
   it('a paused or slow node runs into the time limit of a client', async () => {
     await start();
     const owner = cluster.masterOf('user:42');

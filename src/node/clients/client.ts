@@ -1,7 +1,7 @@
 /** State that connections, the link to the master and scripts share as clients. Source: server.h struct client. */
 
 import type { RespVersion } from '../../protocol/resp/encode.ts';
-import type { QueuedCall, Session } from '../commands/dispatch/session.ts';
+import type { QueuedCall, Session, SimulatedFaults } from '../commands/dispatch/session.ts';
 import type { Command } from '../commands/table/table.ts';
 import type { Database } from '../keyspace/database.ts';
 import type { User } from './acl/user.ts';
@@ -41,6 +41,7 @@ export abstract class Client implements Session {
   /** A watched key was modified; EXEC must fail. */
   watchBroken = false;
   watchCount = 0;
+  simulated: SimulatedFaults | undefined;
   /** MONITOR was sent. */
   monitor = false;
   /** Created by the first subscription. */

@@ -27,6 +27,9 @@ export class ConfigError extends Error {
 /** Directives of older versions, ignored if they have exactly one value. */
 const retired = ['list-max-ziplist-entries', 'list-max-ziplist-value', 'lua-replicate-commands'];
 
+/** Directives that are accepted although they are not in the table. */
+export const otherDirectives: readonly string[] = ['include', 'rename-command', 'user', ...retired];
+
 /** Lines of sentinel.conf with a password. */
 const sentinelSecret = /^\s*sentinel\s+(?:auth|sentinel)-pass\s/i;
 

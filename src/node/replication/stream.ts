@@ -4,6 +4,7 @@
  * Source: Redis replication.c replicationFeedSlaves, changeReplicationId, shiftReplicationId.
  */
 import type { Random } from '../../core/random.ts';
+import { nextTurn } from '../../core/real-time.ts';
 import { Backlog } from './backlog.ts';
 
 const NO_ID = '0'.repeat(40);
@@ -166,7 +167,7 @@ export class ReplicationStream {
     this.#flushDue = true;
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    setImmediate(() => {
+    nextTurn(() => {
       this.#flushScheduled = false;
       this.beforeReplies();
     });

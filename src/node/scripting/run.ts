@@ -6,8 +6,8 @@
 import type { RespVersion } from '../../protocol/resp/encode.ts';
 import type { Client } from '../clients/client.ts';
 import type { Dispatcher } from '../commands/dispatch/dispatcher.ts';
-import { goodReplicas, NOT_ENOUGH_REPLICAS } from '../commands/dispatch/gates.ts';
-import { OUT_OF_MEMORY } from '../commands/dispatch/memory-gate.ts';
+import { diskRefusal, goodReplicas, isReadOnly, NOT_ENOUGH_REPLICAS } from '../commands/dispatch/gates.ts';
+import { hasMemoryLimit, OUT_OF_MEMORY } from '../commands/dispatch/memory-gate.ts';
 import type { WriteTargets } from '../commands/dispatch/write-stream.ts';
 import { keysOf } from '../commands/table/keys.ts';
 import { type Command, flagBits, hasWrongArity } from '../commands/table/table.ts';
@@ -56,8 +56,7 @@ export interface RunOptions {
 
 /** Returns an error text, with its code, if the script may not run. */
 export function refusalToRun({ parts, client, flags, readOnly }: RunOptions): string | undefined {
-  const { config, replication, persistence } = parts;
-  const isReplica = replication.role === 'replica';
+  const isReplica = parts.replication.role === 'replica';
   const stale = isStale(parts);
   if ((flags & scriptFlags.compatible) !== 0)
     return stale
@@ -71,13 +70,12 @@ export function refusalToRun({ parts, client, flags, readOnly }: RunOptions): st
       "and 'allow-stale' flag is not set on the script."
     );
   if ((flags & scriptFlags.noWrites) !== 0) return undefined;
-  const isMaster = client.kind === 'master';
-  if (isReplica && config.flag('replica-read-only') && !isMaster)
-    return 'READONLY Can not run script with write flag on readonly replica';
-  if (persistence.refusal !== undefined && !isMaster) return withoutWrites(persistence.refusal);
+  if (isReadOnly(parts, client)) return 'READONLY Can not run script with write flag on readonly replica';
+  const ofDisk = diskRefusal(parts, client);
+  if (ofDisk !== undefined && client.kind !== 'master') return withoutWrites(ofDisk);
   if (readOnly) return 'ERR Can not execute a script with write flag using *_ro command.';
   if (!isReplica && !hasGoodReplicas(parts)) return NOT_ENOUGH_REPLICAS;
-  const outOfMemory = parts.eviction.limited && parts.eviction.outOfMemory;
+  const outOfMemory = hasMemoryLimit(parts, client) && parts.eviction.outOfMemory;
   return outOfMemory && (flags & scriptFlags.allowOom) === 0
     ? "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
     : undefined;
@@ -169,6 +167,8 @@ export class Run implements RunApi {
     const { parts, client } = this.options;
     if (hasWrongArity(command, argv.length)) return 'Wrong number of args calling Redis command from script';
     if (command.handler === undefined) return UNKNOWN_COMMAND;
+    const failure = client.simulated?.takeFailure(command, 'script');
+    if (failure !== undefined) return `-${failure}`;
     const { bits } = command;
     if ((bits & flagBits.noscript) !== 0 && !parts.scripts.allowsAnyCommand)
       return 'This Redis command is not allowed from script';
@@ -193,12 +193,12 @@ export class Run implements RunApi {
 
   #writeRefusal(): string | undefined {
     const { parts, client } = this.options;
-    const { replication, config, persistence } = parts;
-    const isMaster = client.kind === 'master';
-    if (replication.role === 'replica' && config.flag('replica-read-only') && !isMaster)
-      return "-READONLY You can't write against a read only replica.";
-    if (persistence.refusal !== undefined) return `-${persistence.refusal}`;
-    return replication.role === 'replica' || hasGoodReplicas(parts) ? undefined : `-${NOT_ENOUGH_REPLICAS}`;
+    if (isReadOnly(parts, client)) return "-READONLY You can't write against a read only replica.";
+    const ofDisk = diskRefusal(parts, client);
+    if (ofDisk !== undefined) return `-${ofDisk}`;
+    return parts.replication.role === 'replica' || hasGoodReplicas(parts)
+      ? undefined
+      : `-${NOT_ENOUGH_REPLICAS}`;
   }
 
   /**
@@ -207,7 +207,7 @@ export class Run implements RunApi {
    */
   #isOutOfMemory(): boolean {
     const { parts, client, flags } = this.options;
-    if (!parts.eviction.limited || !parts.eviction.outOfMemory) return false;
+    if (!hasMemoryLimit(parts, client) || !parts.eviction.outOfMemory) return false;
     const allowed = (flags & scriptFlags.compatible) === 0 && (flags & scriptFlags.allowOom) !== 0;
     return !allowed && !this.wrote && client.kind !== 'master';
   }

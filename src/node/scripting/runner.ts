@@ -4,6 +4,7 @@
  */
 
 import { messageOf } from '../../core/errors.ts';
+import { nextTurn, type Timer } from '../../core/real-time.ts';
 import { error, OK } from '../../protocol/resp/encode.ts';
 import type { SuspendedCall } from '../commands/dispatch/interruption.ts';
 import { BLOCKED, type Reply } from '../commands/table/row.ts';
@@ -53,7 +54,7 @@ export class ScriptRunner {
   readonly #parts: ScriptingNode;
   readonly #resetState: (kind: ScriptKind) => void;
   #active: Active | undefined;
-  #nextSlice: NodeJS.Immediate | undefined;
+  #nextSlice: Timer | undefined;
   #busyThresholdMs = 0;
 
   /** `resetState`: replaces the Lua state of scripts or functions. */
@@ -136,7 +137,7 @@ export class ScriptRunner {
   };
 
   #scheduleSlice(active: Active): void {
-    this.#nextSlice = setImmediate(() => {
+    this.#nextSlice = nextTurn(() => {
       this.#nextSlice = undefined;
       this.#runSlice(active);
     });
@@ -195,7 +196,7 @@ export class ScriptRunner {
   }
 
   close(): void {
-    if (this.#nextSlice !== undefined) clearImmediate(this.#nextSlice);
+    this.#nextSlice?.cancel();
     this.#active = undefined;
   }
 }

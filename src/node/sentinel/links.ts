@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import { encodeCommands, type Reply, ReplyError } from '../../client/command.ts';
+import { defer } from '../../core/real-time.ts';
 import type { Dialled } from '../clients/tls/tls.ts';
 import type { Address } from './machine/address.ts';
 import type { Connection, ConnectionHandle, Request } from './machine/link.ts';
@@ -53,7 +54,7 @@ export class Links {
   /** A connection that could not be opened: reports its end later, as for any other failure. */
   #failed(connection: Connection): ConnectionHandle {
     let isClosed = false;
-    process.nextTick(() => {
+    defer(() => {
       if (!isClosed) this.#events.disconnected(connection);
     });
     return {

@@ -6,8 +6,10 @@ import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { VirtualClock } from '../../core/virtual-clock.ts';
 import { formCluster, type Member } from '../../node/cluster/bus/form.ts';
+import { Access, type Secrets } from '../access.ts';
 import { TestCluster } from '../cluster.ts';
 import type { TestEvent } from '../node.ts';
+import { aDuration } from '../options.ts';
 import { startAll, startOnFreePorts } from './free-ports.ts';
 import { Network, settle } from './network.ts';
 import { InProcessNode } from './node.ts';
@@ -19,16 +21,19 @@ export interface InProcessOptions {
   readonly replicas: number;
   readonly spares: number;
   readonly config: Readonly<Record<string, string>>;
+  readonly secrets: Secrets;
   readonly clock: 'system' | 'manual';
   readonly version: ServerVersion | undefined;
 }
 
 /** Virtual time per step. Between steps the nodes process the packets that have arrived. */
 const stepMs = 50;
-/** The last part of a long advance consists of steps, the part before it of leaps. */
-const steppedMs = 10_000;
-/** Shorter than the timeouts between nodes (repl-timeout), so that no link is lost. */
-const leapMs = 20_000;
+/** A longer advance skips most of the time in a few leaps, so that its cost does not grow. */
+const maxSteppedMs = 30_000;
+/** With a long cluster-node-timeout, a failover needs one to send a PING, one to miss the PONG, and one to agree. */
+const leaps = 3;
+/** Time in steps before, between and after the leaps: enough for an election, and for replicas to reconnect. */
+const besideLeapMs = 2500;
 
 export class InProcessCluster extends TestCluster {
   readonly nodes: readonly InProcessNode[];
@@ -36,15 +41,17 @@ export class InProcessCluster extends TestCluster {
   readonly events: TestEvent[] = [];
   /** A failover takes one to two seconds. */
   readonly readyTimeoutMs = 15_000;
+  readonly access: Access;
   readonly #masters: number;
   readonly #clock: VirtualClock | undefined;
   readonly #network = new Network();
 
   private constructor(
-    { masters, spares, config, clock, version }: InProcessOptions,
+    { masters, spares, config, secrets, clock, version }: InProcessOptions,
     ports: readonly number[],
   ) {
     super();
+    this.access = new Access(secrets);
     this.#masters = masters;
     this.#clock = clock === 'manual' ? new VirtualClock(systemClock.nowMs()) : undefined;
     const all = ports.map(
@@ -53,6 +60,7 @@ export class InProcessCluster extends TestCluster {
           port,
           clusterPort: port + BUS_PORT_OFFSET,
           config,
+          access: this.access,
           version,
           clock: this.#clock ?? systemClock,
           ports: this.#network.ports,
@@ -91,14 +99,25 @@ export class InProcessCluster extends TestCluster {
   async advance(ms: number): Promise<void> {
     if (this.#clock === undefined)
       throw new TribError('usage', "Only a cluster with clock: 'manual' can advance its time.");
+    aDuration(ms, 'The time to advance');
+    const clock = this.#clock;
     // A key still exists in the millisecond in which it expires.
-    for (let leftMs = ms + 1; leftMs > 0; ) {
-      const isLong = leftMs > steppedMs + leapMs;
-      const nextMs = isLong ? leapMs : Math.min(stepMs, leftMs);
-      if (isLong) this.#clock.leap(nextMs);
-      else this.#clock.advance(nextMs);
+    const endMs = clock.nowMs() + ms + 1;
+    if (ms > maxSteppedMs) {
+      const leapMs = Math.floor((ms - (leaps + 1) * besideLeapMs) / leaps);
+      for (let leap = 0; leap < leaps; leap++) {
+        await this.#stepTo(clock, clock.nowMs() + besideLeapMs);
+        clock.leap(leapMs);
+        await this.refresh();
+      }
+    }
+    await this.#stepTo(clock, endMs);
+  }
+
+  async #stepTo(clock: VirtualClock, endMs: number): Promise<void> {
+    while (clock.nowMs() < endMs) {
+      clock.advance(Math.min(stepMs, endMs - clock.nowMs()));
       await this.refresh();
-      leftMs -= nextMs;
     }
   }
 

@@ -3,8 +3,9 @@
  * Events of a held connection are delivered after its release. Both ends of a link between nodes are in this process,
  * so holding incoming data at each end stops the traffic in both directions.
  */
-import { Socket, type TcpNetConnectOpts, connect as tcpConnect } from 'node:net';
+import { Socket } from 'node:net';
 import type { Clock, Timer } from '../../core/clock.ts';
+import { nextTurn } from '../../core/real-time.ts';
 import type { Wire } from '../../node/clients/connections/wire.ts';
 
 /** Ports of the nodes of one cluster, both those that they listen on and those that they connect from. */
@@ -60,14 +61,14 @@ export class Connections<Node> implements Wire {
     this.#isHeld = isHeld;
   }
 
-  connect(target: TcpNetConnectOpts): Socket {
-    const peer = this.#book.nodeAt(target.port);
+  connect(port: number, open: () => Socket): Socket {
+    const peer = this.#book.nodeAt(port);
     if (this.#isHeld(peer)) {
       const socket = new Socket();
       this.#unanswered.add(socket);
       return socket.once('close', () => this.#unanswered.delete(socket));
     }
-    const socket = tcpConnect(target);
+    const socket = open();
     // Register the port before the other end accepts the connection, so that it can identify this node.
     socket.prependOnceListener('connect', () => {
       const { localPort } = socket;
@@ -84,7 +85,7 @@ export class Connections<Node> implements Wire {
     const peer = (): Node | undefined => this.#book.nodeAt(remotePort);
     this.#control(socket, peer);
     // A node registers its port when its end is open, so wait for that before treating the peer as a client.
-    if (this.refusesClients) setImmediate(() => peer() === undefined && socket.destroy());
+    if (this.refusesClients) nextTurn(() => peer() === undefined && socket.destroy());
   }
 
   /** Ends the delay, also for events that have already arrived. */

@@ -1,42 +1,11 @@
-/** Observes the commands that clients send to a node, and replies to some with an error instead of executing them. */
-import type { Dispatcher } from '../../node/commands/dispatch/dispatcher.ts';
-import { HELD } from '../../node/commands/dispatch/dispatcher.ts';
-import { type Command, flagBits } from '../../node/commands/table/table.ts';
-import { error } from '../../protocol/resp/encode.ts';
+/** Observes the commands that clients send to a node, and tells the node's gates which faults to simulate for them. */
+import { type Dispatcher, HELD } from '../../node/commands/dispatch/dispatcher.ts';
+import type { Session, SimulatedFaults } from '../../node/commands/dispatch/session.ts';
+import type { Command } from '../../node/commands/table/table.ts';
 import { ownClientName, type Refusal, type SeenCommand } from '../node.ts';
 
-interface RefusalRule {
-  readonly text: string;
-  /** Flags of the refused commands. */
-  readonly refused: number;
-  /** Flags of commands that are executed nevertheless. */
-  readonly allowed: number;
-}
-
-const everything = -1;
-
-const refusalRules: Readonly<Record<Refusal, RefusalRule>> = {
-  loading: {
-    text: 'LOADING Redis is loading the dataset in memory',
-    refused: everything,
-    allowed: flagBits.loading,
-  },
-  'out of memory': {
-    text: "OOM command not allowed when used memory > 'maxmemory'.",
-    refused: flagBits.denyoom,
-    allowed: 0,
-  },
-  'read only': {
-    text: "READONLY You can't write against a read only replica.",
-    refused: flagBits.write,
-    allowed: 0,
-  },
-  'disk full': {
-    text: 'MISCONF Errors writing to the AOF file: No space left on device',
-    refused: flagBits.write,
-    allowed: 0,
-  },
-};
+/** Errors that a server finds only when it runs a command. They do not abort a transaction. */
+const runtimeError = /^(?:WRONGTYPE|NOSCRIPT|BUSYKEY|BUSYGROUP|NOGROUP)\b/;
 
 interface Failure {
   /** In upper case; "*" for any command. */
@@ -45,12 +14,15 @@ interface Failure {
   left: number;
 }
 
-export class Interceptor {
-  /** The simulated state, if any. */
-  refusal: Refusal | undefined;
+export class Interceptor implements SimulatedFaults {
+  state: Refusal | undefined;
+  /** The library has sent a request that has not arrived yet. A new connection sends AUTH before it has its name. */
+  awaitsOwnRequest = false;
   readonly #report: (command: SeenCommand) => void;
   readonly #isNode: (port: number) => boolean;
   #failures: Failure[] = [];
+  #holds = 0;
+  readonly #held: Session[] = [];
 
   /** `isNode`: true if another node of the test connects from this port, such as a replica or a Sentinel. */
   constructor(report: (command: SeenCommand) => void, isNode: (port: number) => boolean) {
@@ -64,21 +36,42 @@ export class Interceptor {
   }
 
   reset(): void {
-    this.refusal = undefined;
+    this.state = undefined;
     this.#failures = [];
+  }
+
+  /** Delays the commands of clients until the returned function is called. */
+  holdClients(): () => void {
+    this.#holds++;
+    return () => {
+      if (--this.#holds === 0) for (const session of this.#held.splice(0)) session.retry();
+    };
+  }
+
+  takeFailure(command: Command, caller: 'exec' | 'script'): string | undefined {
+    return this.#take(nameOf(command.fullName), (text) => caller === 'script' || runtimeError.test(text));
   }
 
   /** Wraps the dispatcher of a node. */
   attach(dispatcher: Dispatcher, lookup: (argv: readonly string[]) => Command | undefined): void {
     const execute = dispatcher.execute.bind(dispatcher);
     dispatcher.execute = (session, argv) => {
-      const isOwn = session.name === ownClientName || argv[2] === ownClientName;
+      if (argv[2] === ownClientName) this.awaitsOwnRequest = false;
+      const isOwn =
+        session.name === ownClientName ||
+        argv[2] === ownClientName ||
+        (this.awaitsOwnRequest && argv[0] === 'AUTH');
       const isClient = session.kind === 'normal' && !isOwn && !this.#isNode(portOf(session.address));
+      session.simulated = isClient ? this : undefined;
       if (!isClient) return execute(session, argv);
+      if (this.#holds > 0) {
+        this.#held.push(session);
+        return HELD;
+      }
       const command = lookup(argv);
-      const name = (command?.fullName ?? (argv[0] as string)).replace('|', ' ').toUpperCase();
-      const text = this.#errorFor(name, command?.bits ?? 0);
-      const reply = text === undefined ? execute(session, argv) : error(text);
+      const name = nameOf(command?.fullName ?? (argv[0] as string));
+      const text = this.#take(name, (error) => session.queue === undefined || !runtimeError.test(error));
+      const reply = text === undefined ? execute(session, argv) : dispatcher.fail(session, command, text);
       // A held command is executed again later.
       if (reply === HELD) return reply;
       const isError = typeof reply === 'string' && reply.startsWith('-');
@@ -88,17 +81,19 @@ export class Interceptor {
     };
   }
 
-  #errorFor(name: string, bits: number): string | undefined {
-    const failure = this.#failures.find((one) => one.name === '*' || one.name === name);
-    if (failure !== undefined) {
-      failure.left--;
-      if (failure.left <= 0) this.#failures = this.#failures.filter((one) => one !== failure);
-      return failure.text;
-    }
-    if (this.refusal === undefined) return undefined;
-    const { text, refused, allowed } = refusalRules[this.refusal];
-    return (bits & refused) !== 0 && (bits & allowed) === 0 ? text : undefined;
+  /** Uses up one failure of a command. A name without a subcommand stands for all of them. */
+  #take(name: string, appliesNow: (text: string) => boolean): string | undefined {
+    const failure = this.#failures.find(
+      (one) => ['*', name, name.split(' ')[0]].includes(one.name) && appliesNow(one.text),
+    );
+    if (failure !== undefined && --failure.left === 0)
+      this.#failures = this.#failures.filter((one) => one !== failure);
+    return failure?.text;
   }
+}
+
+function nameOf(fullName: string): string {
+  return fullName.replace('|', ' ').toUpperCase();
 }
 
 function portOf(address: string): number {

@@ -1,4 +1,6 @@
 /** The network between the nodes of a test that are in its process. Links can be interrupted. */
+
+import { nextTurn } from '../../core/real-time.ts';
 import { PortBook } from './connections.ts';
 import type { InProcessNode } from './node.ts';
 
@@ -32,7 +34,7 @@ export async function settle(nodes: readonly InProcessNode[]): Promise<void> {
   const arrived = (): number => nodes.reduce((sum, node) => sum + node.arrived, 0);
   let last = arrived();
   for (let quiet = 0; quiet < quietTurns; quiet++) {
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise<void>((resolve) => nextTurn(resolve));
     const now = arrived();
     if (now !== last) quiet = 0;
     last = now;

@@ -4,28 +4,37 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { escaped } from '../../local/password.ts';
+import { tlsDirectives } from '../../local/tls.ts';
 import type { BusCore } from '../../node/cluster/bus/bus-core.ts';
 import type { ConfStore } from '../../node/cluster/bus/conf-file.ts';
+import { ConfigError } from '../../node/config/load.ts';
 import { type NodeOptions, type RunningNode, startNode } from '../../node/node.ts';
 import { rangesOf, type SlotRange } from '../../protocol/slots/slot-set.ts';
+import type { Access } from '../access.ts';
 import {
   type ClusterReport,
-  credentialsIn,
   type Refusal,
   type RestartOptions,
+  refusals,
+  restartOptions,
   type TestEvent,
   TestNode,
 } from '../node.ts';
+import { aDuration, checkFailure, oneOf } from '../options.ts';
 import { Connections, type PortBook } from './connections.ts';
 import { Interceptor } from './interceptor.ts';
 import { PausableClock } from './pausable-clock.ts';
-import { checkVersion, type ServerVersion } from './version.ts';
+import type { ServerVersion } from './version.ts';
 
 export interface InProcessNodeOptions {
   readonly port: number;
   readonly clusterPort?: number;
   /** Directives of redis.conf. */
   readonly config: Readonly<Record<string, string>>;
+  readonly access: Access;
+  /** The node itself asks for no password. */
+  readonly isOpen?: boolean;
   readonly version?: ServerVersion | undefined;
   readonly clock: Clock;
   readonly ports: PortBook<InProcessNode>;
@@ -61,7 +70,7 @@ export class InProcessNode extends TestNode {
 
   /** Use `startCluster` or `startServer`. */
   constructor(options: InProcessNodeOptions) {
-    super(options.port, credentialsIn(options.config));
+    super(options.port, options.access, options.isOpen ? undefined : options.access.credentials);
     this.#options = options;
     this.#clock = new PausableClock(options.clock);
     this.#connections = new Connections<InProcessNode>(
@@ -115,6 +124,12 @@ export class InProcessNode extends TestNode {
     };
   }
 
+  /** @internal */
+  override send(commands: Parameters<TestNode['send']>[0]): ReturnType<TestNode['send']> {
+    this.#interceptor.awaitsOwnRequest = this.isRunning;
+    return super.send(commands);
+  }
+
   async kill(): Promise<void> {
     const running = this.#running;
     if (running === undefined) return;
@@ -125,7 +140,8 @@ export class InProcessNode extends TestNode {
     for (const port of this.#listeningPorts()) this.#options.ports.delete(port);
   }
 
-  async restart({ data = true, nodesConf = true }: RestartOptions = {}): Promise<void> {
+  async restart(options?: RestartOptions): Promise<void> {
+    const { data, nodesConf } = restartOptions(options);
     await this.kill();
     if (!nodesConf) this.#conf = new MemoryConf();
     await this.start(data ? this.#data : undefined);
@@ -142,6 +158,7 @@ export class InProcessNode extends TestNode {
   }
 
   delay(delayMs: number): void {
+    if (delayMs !== Number.POSITIVE_INFINITY) aDuration(delayMs, 'The delay');
     this.#connections.delayMs = delayMs;
   }
 
@@ -155,11 +172,18 @@ export class InProcessNode extends TestNode {
   }
 
   failNext(command: string, error: string, times = 1): void {
+    checkFailure(command, error, times);
     this.#interceptor.failNext(command, error, times);
   }
 
   refuse(state: Refusal): void {
-    this.#interceptor.refusal = state;
+    oneOf(refusals)(state, 'state');
+    this.#interceptor.state = state;
+  }
+
+  /** @internal */
+  holdClients(): () => void {
+    return this.#interceptor.holdClients();
   }
 
   heal(): void {
@@ -172,7 +196,8 @@ export class InProcessNode extends TestNode {
   /** @internal The configuration of the node, and `data`, the keys to start with. */
   startOptions(data: Buffer = Buffer.alloc(0)): NodeOptions {
     const { config, clusterPort, version } = this.#options;
-    checkVersion(version);
+    const { tls } = this.access;
+    const password = config['requirepass'] ?? (this.password && escaped(this.password));
     const ofCluster = clusterPort !== undefined && {
       'cluster-enabled': 'yes',
       'cluster-port': String(clusterPort),
@@ -190,7 +215,11 @@ export class InProcessNode extends TestNode {
         'repl-diskless-load': 'swapdb',
         'repl-diskless-sync-delay': '0',
         ...ofCluster,
-        ...(this.credentials && { masterauth: this.credentials.password }),
+        ...(password && { requirepass: password, masterauth: password }),
+        ...(tls &&
+          Object.fromEntries(
+            tlsDirectives(this.port, tls.files).map(([name, value]) => [name, escaped(value)]),
+          )),
         ...(version !== undefined && { compatibility: version }),
         ...config,
       },
@@ -215,7 +244,7 @@ export class InProcessNode extends TestNode {
           follow(master);
         };
       },
-    });
+    }).catch(nameWrongDirective);
     for (const port of this.#listeningPorts()) ports.add(port, this);
   }
 
@@ -260,4 +289,11 @@ export class InProcessNode extends TestNode {
     this.#isPaused = false;
     this.#clock.resume();
   }
+}
+
+/** Only the report of a ConfigError says which line is wrong. */
+function nameWrongDirective(error: unknown): never {
+  if (!(error instanceof ConfigError)) throw error;
+  const name = /^>>> '([\w-]+)/m.exec(error.report)?.[1];
+  throw new TribError('usage', `Wrong config${name === undefined ? '' : `['${name}']`}: ${error.message}.`);
 }

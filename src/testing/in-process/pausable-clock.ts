@@ -5,6 +5,7 @@
  * arrived meanwhile; otherwise a busy machine would make them report each other as failing.
  */
 import type { Clock, Timer } from '../../core/clock.ts';
+import { nextTurn } from '../../core/real-time.ts';
 
 /** A timer with more delay than this was blocked by other work. */
 const stallMs = 100;
@@ -73,5 +74,5 @@ export class PausableClock implements Clock {
 
 function afterTurns(turns: number, fn: () => void): void {
   if (turns === 0) fn();
-  else setImmediate(() => afterTurns(turns - 1, fn));
+  else nextTurn(() => afterTurns(turns - 1, fn));
 }

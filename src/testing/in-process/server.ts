@@ -1,13 +1,15 @@
 /** A standalone server inside a test process. */
 import { systemClock } from '../../core/clock.ts';
+import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import type { TestEvent } from '../node.ts';
+import { aVersion, checkOptions, sharedChecks } from '../options.ts';
 import { PortBook } from './connections.ts';
 import { startOnFreePorts } from './free-ports.ts';
 import { InProcessNode } from './node.ts';
 import type { ServerVersion } from './version.ts';
 
-export interface ServerOptions {
-  /** Directives of redis.conf, such as `{ requirepass: 'secret' }`. */
+export interface ServerOptions extends AccessOptions {
+  /** Directives of redis.conf, such as `{ maxmemory: '100mb' }`. */
   readonly config?: Readonly<Record<string, string>>;
   /** Refuses commands and arguments that this release of Redis or Valkey does not have. Default: none. */
   readonly version?: ServerVersion;
@@ -18,11 +20,12 @@ export class TestServer extends InProcessNode implements AsyncDisposable {
   readonly events: TestEvent[];
 
   /** Use `startServer`. */
-  constructor(port: number, { config = {}, version }: ServerOptions) {
+  constructor(port: number, { config = {}, version }: ServerOptions, secrets: Secrets) {
     const events: TestEvent[] = [];
     super({
       port,
       config,
+      access: new Access(secrets),
       version,
       clock: systemClock,
       ports: new PortBook(),
@@ -32,12 +35,20 @@ export class TestServer extends InProcessNode implements AsyncDisposable {
     this.events = events;
   }
 
+  /** Stops the server and releases its port, timers and files. */
+  override async stop(): Promise<void> {
+    await super.stop();
+    this.access.removeFiles();
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
 }
 
 /** Starts a server without cluster mode in this process, with several databases. */
-export function startServer(options: ServerOptions = {}): Promise<TestServer> {
-  return startOnFreePorts(1, ([port = 0]) => new TestServer(port, options));
+export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
+  checkOptions(options, { ...sharedChecks, version: aVersion });
+  const secrets = await secretsFor(options, options.config);
+  return startOnFreePorts(1, ([port = 0]) => new TestServer(port, options, secrets));
 }

@@ -4,8 +4,8 @@ import { ClientPool } from '../../client/pool.ts';
 import { systemClock, type Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { create } from '../../operations/create/run.ts';
+import type { Access, Secrets } from '../access.ts';
 import { TestCluster } from '../cluster.ts';
-import { credentialsIn } from '../node.ts';
 import { needsTestProcess, ProcessNode } from './node.ts';
 import { Processes } from './processes.ts';
 
@@ -15,6 +15,7 @@ export interface ProcessOptions {
   readonly replicas: number;
   readonly spares: number;
   readonly config: Readonly<Record<string, string>>;
+  readonly secrets: Secrets;
   /** Path of a redis-server or valkey-server, or its name on the PATH. Undefined: the bundled node. */
   readonly engine: string | undefined;
 }
@@ -30,19 +31,20 @@ export class ProcessCluster extends TestCluster {
   readonly nodes: readonly ProcessNode[];
   readonly spares: readonly ProcessNode[];
   readonly readyTimeoutMs = 30_000;
+  readonly access: Access;
   readonly #processes: Processes;
   /** Connections for the reports of the nodes. */
   readonly #pool: ClientPool;
   readonly #timer: Timer;
   #refreshing: Promise<void> | undefined;
 
-  private constructor(processes: Processes, { spares, config }: ProcessOptions) {
+  private constructor(processes: Processes, { spares }: ProcessOptions) {
     super();
-    const credentials = credentialsIn(config);
-    const options = { ...defaultClientOptions, credentials, connectTimeoutMs, patienceMs: 0 };
+    this.access = processes.access;
+    const options = { ...defaultClientOptions, ...this.access.options, connectTimeoutMs, patienceMs: 0 };
     this.#processes = processes;
     this.#pool = new ClientPool(options, systemClock);
-    const all = processes.ports.map((port) => new ProcessNode(port, credentials, processes, this.#pool));
+    const all = processes.ports.map((port) => new ProcessNode(port, processes, this.#pool));
     this.nodes = all.slice(0, all.length - spares);
     this.spares = all.slice(all.length - spares);
     this.#timer = systemClock.every(refreshEveryMs, () => {
@@ -58,10 +60,9 @@ export class ProcessCluster extends TestCluster {
       program: engine,
       nodeTimeoutMs: 1000,
       directives: Object.entries({ ...persistence, ...config }),
-      credentials: credentialsIn(options.config),
     };
     const cluster = new ProcessCluster(
-      await Processes.start(request, masters * (1 + replicas) + spares),
+      await Processes.start(request, options.secrets, masters * (1 + replicas) + spares),
       options,
     );
     try {
@@ -75,9 +76,8 @@ export class ProcessCluster extends TestCluster {
   }
 
   async #form(replicas: number): Promise<void> {
-    const credentials = this.nodes[0]?.credentials;
     const request = { replicas, waitServing: true, allowFewMasters: true };
-    for await (const event of create({ ...request, nodes: this.addresses, credentials }))
+    for await (const event of create({ ...request, nodes: this.addresses, ...this.access.options }))
       if (event.type === 'finished' && !event.ok)
         throw new TribError('failed', 'The nodes were started, but did not become a cluster without errors.');
   }

@@ -4,10 +4,9 @@ import type { NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { Credentials } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askNode } from '../../survey/survey.ts';
-import { type ClusterReport, type RestartOptions, TestNode } from '../node.ts';
+import { type ClusterReport, type RestartOptions, restartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 
 /** Timeout of a node that hangs, so that it does not delay the reports of the others. */
@@ -29,8 +28,8 @@ export class ProcessNode extends TestNode {
   #view: NodeView | undefined;
   #answers = false;
 
-  constructor(port: number, credentials: Credentials | undefined, processes: Processes, pool: ClientPool) {
-    super(port, credentials);
+  constructor(port: number, processes: Processes, pool: ClientPool) {
+    super(port, processes.access, processes.access.credentials);
     this.#processes = processes;
     this.#pool = pool;
   }
@@ -93,7 +92,8 @@ export class ProcessNode extends TestNode {
     await this.#processes.kill(this.port);
   }
 
-  async restart({ data = true, nodesConf = true }: RestartOptions = {}): Promise<void> {
+  async restart(options?: RestartOptions): Promise<void> {
+    const { data, nodesConf } = restartOptions(options);
     await this.kill();
     await this.#processes.restart(this.port, data, nodesConf);
     await this.refresh();
@@ -102,7 +102,7 @@ export class ProcessNode extends TestNode {
   /** Repeats the attempt if it fails: soon after another failover, masters refuse to vote. */
   override async failover(): Promise<void> {
     const request = () => ({ replicaId: this.id, way: 'manual' }) as const;
-    for await (const event of failover({ seeds: [this], credentials: this.credentials, request }))
+    for await (const event of failover({ seeds: [this], ...this.access.options, request }))
       if (event.type === 'finished' && !event.ok)
         throw new TribError('failed', `${this.address} did not take over from its master.`);
     await this.refresh();
@@ -126,6 +126,11 @@ export class ProcessNode extends TestNode {
     const kill = (type: string): string[] => ['CLIENT', 'KILL', 'TYPE', type];
     // The node may be paused or gone, and then has no clients to drop.
     this.send([kill('pubsub'), kill('normal')]).catch(() => {});
+  }
+
+  /** @internal Holds nothing: CLIENT PAUSE would stop trib's own commands too. */
+  holdClients(): () => void {
+    return () => {};
   }
 
   delay(): never {

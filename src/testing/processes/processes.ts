@@ -10,17 +10,18 @@ import { childEnvironment } from '../../local/child-environment.ts';
 import { packageProgram } from '../../local/engine.ts';
 import { killProcesses, LOG_FILE, signalAll } from '../../local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../local/start.ts';
+import { Access, type Secrets } from '../access.ts';
 
 /** Files that a node keeps when it starts without its data. */
 const keptFiles: ReadonlySet<string> = new Set(['nodes.conf', LOG_FILE]);
 
 export class Processes {
+  readonly access: Access;
   readonly #request: NodeRequest;
   readonly #guard: ChildProcess;
   readonly #byPort = new Map<number, RunningNode>();
 
-  private constructor(request: NodeRequest) {
-    this.#request = request;
+  private constructor(request: NodeRequest, secrets: Secrets) {
     // In a process group of its own, so that Ctrl-C in the terminal does not end it.
     this.#guard = spawn(
       process.execPath,
@@ -35,15 +36,22 @@ export class Processes {
     // Without a guard, `stop` still removes everything.
     this.#guard.on('error', () => {});
     this.#guard.stdin?.on('error', () => {});
+    // After the guard, which removes the folder even if this process ends now.
+    try {
+      mkdirSync(request.dir, { mode: 0o700 });
+      this.access = new Access(secrets, request.dir);
+    } catch (error) {
+      this.#guard.stdin?.end();
+      throw error;
+    }
+    this.#request = { ...request, credentials: this.access.credentials, tls: this.access.tls };
   }
 
   /** Starts `count` nodes on free ports. On failure, nothing is left. */
-  static async start(request: Omit<NodeRequest, 'dir'>, count: number): Promise<Processes> {
+  static async start(request: Omit<NodeRequest, 'dir'>, secrets: Secrets, count: number): Promise<Processes> {
     const dir = join(tmpdir(), `trib-testing-${systemRandom.hex(16)}`);
-    // The guard first: it removes the folder even if this process ends now.
-    const processes = new Processes({ ...request, dir });
+    const processes = new Processes({ ...request, dir }, secrets);
     try {
-      mkdirSync(dir, { mode: 0o700 });
       const all = { ...processes.#request, count, firstPort: 0 };
       const nodes = await startNodes(all, systemClock, systemRandom, (prepared) =>
         processes.#guardAll(prepared.slice(-1)),

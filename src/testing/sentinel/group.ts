@@ -2,19 +2,21 @@
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { MASTER_NAME, sentinelFile } from '../../operations/up/run-group.ts';
+import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import { TestGroup } from '../group.ts';
 import { startAll, startOnFreePorts } from '../in-process/free-ports.ts';
 import { Network, settle } from '../in-process/network.ts';
 import type { InProcessNode, InProcessNodeOptions } from '../in-process/node.ts';
-import { credentialsIn, type TestEvent, type TestNode } from '../node.ts';
+import type { TestEvent, TestNode } from '../node.ts';
+import { atLeast, checkOptions, sharedChecks } from '../options.ts';
 import { SentinelNode, WatchedServer } from './nodes.ts';
 
-export interface SentinelOptions {
+export interface SentinelOptions extends AccessOptions {
   /** Default: 1. */
   readonly replicas?: number;
   /** Default: 3. */
   readonly sentinels?: number;
-  /** Directives of redis.conf for the master and its replicas, such as `{ requirepass: 'secret' }`. */
+  /** Directives of redis.conf for the master and its replicas, such as `{ maxmemory: '100mb' }`. */
   readonly config?: Readonly<Record<string, string>>;
 }
 
@@ -32,12 +34,12 @@ const downAfterMs = 500;
  * await group.ready();
  */
 export async function startSentinel(options: SentinelOptions = {}): Promise<SentinelGroup> {
+  checkOptions(options, { replicas: atLeast(0), sentinels: atLeast(1), ...sharedChecks });
   const { replicas = 1, sentinels = 3, config = {} } = options;
-  if (!Number.isInteger(replicas) || replicas < 0 || !Number.isInteger(sentinels) || sentinels < 1)
-    throw new TribError('usage', 'A master needs at least 1 Sentinel, and has 0 or more replicas.');
+  const secrets = await secretsFor(options, config);
   return startOnFreePorts(
     1 + replicas + sentinels,
-    (ports) => new SentinelGroup(ports, { replicas, sentinels, config }),
+    (ports) => new SentinelGroup(ports, { replicas, sentinels, config }, secrets),
   );
 }
 
@@ -52,22 +54,29 @@ export class SentinelGroup extends TestGroup {
   readonly kind = 'group';
   /** @internal */
   readonly readyTimeoutMs = 15_000;
+  /** @internal */
+  readonly access: Access;
   readonly #servers: readonly WatchedServer[];
   readonly #sentinels: readonly SentinelNode[];
   readonly #network = new Network();
 
   /** @internal Use `startSentinel`. */
-  constructor(ports: readonly number[], { replicas, sentinels, config }: Required<SentinelOptions>) {
+  constructor(
+    ports: readonly number[],
+    { replicas, sentinels, config }: Required<Omit<SentinelOptions, keyof AccessOptions>>,
+    secrets: Secrets,
+  ) {
     super();
+    this.access = new Access(secrets);
     const [masterPort = 0, ...others] = ports;
     const master = new WatchedServer(this.#optionsOf(masterPort, config), undefined);
     const serverOf = (port: number): WatchedServer =>
       new WatchedServer(this.#optionsOf(port, config), master);
     this.#servers = [master, ...others.slice(0, replicas).map(serverOf)];
     const watching = {
-      tls: undefined,
+      tls: this.access.tls,
       nodeTimeoutMs: downAfterMs,
-      credentials: credentialsIn(config),
+      credentials: this.access.credentials,
       sentinels,
     };
     this.#sentinels = others
@@ -81,6 +90,7 @@ export class SentinelGroup extends TestGroup {
     return {
       port,
       config,
+      access: this.access,
       clock: systemClock,
       ports: this.#network.ports,
       isCutFrom: (other) => this.#network.isCut(port, other.port),

@@ -53,7 +53,7 @@ export class SentinelNode extends InProcessNode {
 
   /** `text`: its configuration. */
   constructor(options: InProcessNodeOptions, text: string) {
-    super(options);
+    super({ ...options, isOpen: true });
     this.#file = join(tmpdir(), `trib-testing-${process.pid}-${options.port}-sentinel.conf`);
     writeFileSync(this.#file, text, { mode: 0o600 });
   }

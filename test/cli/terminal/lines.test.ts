@@ -5,6 +5,7 @@ import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { planLines } from '../../../src/cli/views/terminal/plans.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
+import { systemClock } from '../../../src/core/clock.ts';
 import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
@@ -36,14 +37,14 @@ const finished: Finished = {
 
 describe('lines on a terminal', () => {
   afterEach(() => {
-    vi.useRealTimers();
+    vi.restoreAllMocks();
     process.exitCode = 0;
   });
 
   it('do not count the time until the operator answers', async () => {
-    vi.useFakeTimers({ toFake: ['performance'] });
+    const time = vi.spyOn(systemClock, 'monotonicMs').mockReturnValue(0);
     const approve = async (): Promise<boolean> => {
-      vi.advanceTimersByTime(30_000);
+      time.mockReturnValue(30_000);
       return true;
     };
     const topology = clusterOf(threeMasters);

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { tlsErrorText } from '../../../client/tls.ts';
 import type { Clock } from '../../../core/clock.ts';
+import { defer } from '../../../core/real-time.ts';
 import type { TextCache } from '../../../core/text-cache.ts';
 import { error } from '../../../protocol/resp/encode.ts';
 import { RequestParser } from '../../../protocol/resp/request-parser.ts';
@@ -312,7 +313,7 @@ export class Connection extends Client implements Reader {
 
   /** Deferred, so that it never runs inside another client's command: commands are atomic. */
   #processLater(): void {
-    queueMicrotask(() => {
+    defer(() => {
       if (!this.#closed) this.#process();
     });
   }

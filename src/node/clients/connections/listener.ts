@@ -219,7 +219,7 @@ export class Listener {
   #accept(socket: Socket, name: PortName): void {
     const config = this.#config;
     const isTls = name === 'tls-port';
-    this.#host.wire.accepted(socket);
+    if (!isTls) this.#host.wire.accepted(socket);
     if (!this.#hasRoom(socket, isTls)) return;
     const keepAliveSeconds = config.number('tcp-keepalive');
     if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);

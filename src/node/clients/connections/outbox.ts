@@ -3,6 +3,7 @@
  * connections then wakes once, not once per reply.
  * Source: Redis networking.c handleClientsWithPendingWrites, called before the event loop sleeps.
  */
+import { nextTurn, type Timer } from '../../../core/real-time.ts';
 
 export interface Sender {
   /** Sends the buffered output. */
@@ -11,12 +12,12 @@ export interface Sender {
 
 export class Outbox {
   #waiting: Sender[] = [];
-  #planned: NodeJS.Immediate | undefined;
+  #planned: Timer | undefined;
 
   /** Schedules one `send`. Call it once per `send`. */
   add(sender: Sender): void {
     this.#waiting.push(sender);
-    this.#planned ??= setImmediate(() => this.#sendAll());
+    this.#planned ??= nextTurn(() => this.#sendAll());
   }
 
   #sendAll(): void {

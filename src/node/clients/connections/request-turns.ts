@@ -3,6 +3,7 @@
  * bus must not wait until the requests of all clients are done, because a deposed master accepts writes until then.
  */
 import type { Clock } from '../../../core/clock.ts';
+import { nextTurn, type Timer } from '../../../core/real-time.ts';
 
 const TURN_MS = 4;
 
@@ -14,7 +15,7 @@ export interface Reader {
 export class RequestTurns {
   readonly #clock: Clock;
   #startMs = 0;
-  #planned: NodeJS.Immediate | undefined;
+  #planned: Timer | undefined;
   /** In order of arrival. */
   #waiting: Reader[] = [];
 
@@ -39,7 +40,7 @@ export class RequestTurns {
 
   #begin(): void {
     this.#startMs = this.#clock.monotonicMs();
-    this.#planned = setImmediate(() => this.#continue());
+    this.#planned = nextTurn(() => this.#continue());
   }
 
   #continue(): void {

@@ -1,10 +1,11 @@
 /** Opens and accepts the connections of a node. Tests replace it, to hold, delay or cut them. */
-import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
+import type { Socket } from 'node:net';
 
 export interface Wire {
-  connect(target: TcpNetConnectOpts): Socket;
-  /** Called for each accepted connection before anything is read from it. */
+  /** `open` starts the connection to that port, with or without TLS. */
+  connect(port: number, open: () => Socket): Socket;
+  /** Called for each accepted connection before anything is read from it; with TLS, after the handshake. */
   accepted(socket: Socket): void;
 }
 
-export const plainWire: Wire = { connect: (target) => connect(target), accepted: () => {} };
+export const plainWire: Wire = { connect: (_port, open) => open(), accepted: () => {} };

@@ -4,7 +4,7 @@
  * Source: Redis tls.c tlsConfigure; config.c applyTlsCfg, applyTLSPort.
  */
 
-import { isIP, type Socket } from 'node:net';
+import { connect, isIP, type Socket } from 'node:net';
 import { openTlsSocket } from '../../../client/tls.ts';
 import type { Log } from '../../config/log.ts';
 import type { ConfigStore } from '../../config/store.ts';
@@ -88,15 +88,20 @@ export class Tls {
   dial(purpose: DialPurpose, { host, port, from = '' }: DialTarget): Dialled {
     const target = { host, port, noDelay: true, ...(isIP(from) !== 0 && { localAddress: from }) };
     if (!this.#config.flag(`tls-${purpose}`))
-      return { socket: this.#wire.connect(target), isTls: false, readyEvent: 'connect' };
+      return { socket: this.#wire.connect(port, () => connect(target)), isTls: false, readyEvent: 'connect' };
     const material = this.#material;
     // The node rejected the TLS configuration but keeps running.
     if (material === undefined) throw new Error(`tls-${purpose} is enabled, but TLS is not configured`);
-    return { socket: openTlsSocket(target, material.client), isTls: true, readyEvent: 'secureConnect' };
+    const socket = this.#wire.connect(port, () => openTlsSocket(target, material.client));
+    return { socket, isTls: true, readyEvent: 'secureConnect' };
   }
 
   /** Accepts TLS connections of one kind. */
   acceptor(options: TlsAcceptorOptions): TlsAcceptor {
-    return new TlsAcceptor(options, () => this.#material);
+    const secured: TlsAcceptorOptions['secured'] = (socket) => {
+      this.#wire.accepted(socket);
+      options.secured(socket);
+    };
+    return new TlsAcceptor({ ...options, secured }, () => this.#material);
   }
 }

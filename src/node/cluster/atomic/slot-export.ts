@@ -5,6 +5,7 @@
  */
 import type { Socket } from 'node:net';
 import { tlsErrorText } from '../../../client/tls.ts';
+import { nextTurn } from '../../../core/real-time.ts';
 import { request } from '../../../protocol/resp/encode.ts';
 import { RequestParser } from '../../../protocol/resp/request-parser.ts';
 import type { ClientLimits, Limited } from '../../clients/connections/limits.ts';
@@ -164,7 +165,7 @@ export class SlotExport implements Limited {
       return;
     }
     this.#flush();
-    if (this.#socket.writableLength <= MAX_UNSENT_BYTES) setImmediate(() => this.#step());
+    if (this.#socket.writableLength <= MAX_UNSENT_BYTES) nextTurn(() => this.#step());
   }
 
   #drained(): void {

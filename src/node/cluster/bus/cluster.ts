@@ -8,6 +8,7 @@ import { resolve } from 'node:path';
 import type { Timer } from '../../../core/clock.ts';
 import { messageOf } from '../../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../../core/ports.ts';
+import { nextTurn } from '../../../core/real-time.ts';
 import { nodeFlag } from '../../../protocol/bus/wire.ts';
 import { NodesTextError } from '../../../protocol/text/nodes.ts';
 import type { Client } from '../../clients/client.ts';
@@ -58,7 +59,7 @@ export class Cluster {
   readonly #links: TcpLinks;
   readonly #router: Router;
   #timer: Timer | undefined;
-  #settling: NodeJS.Immediate | undefined;
+  #settling: Timer | undefined;
   #closed = false;
 
   constructor(deps: ClusterDeps) {
@@ -238,7 +239,7 @@ export class Cluster {
     this.#closed = true;
     this.atomic.close();
     this.#timer?.cancel();
-    if (this.#settling !== undefined) clearImmediate(this.#settling);
+    this.#settling?.cancel();
     await this.#links.close();
     this.#file.release();
   }
@@ -246,7 +247,7 @@ export class Cluster {
   /** Runs once per turn of the event loop, so that one save covers many messages. */
   #settleSoon(): void {
     if (this.#closed || this.#settling !== undefined) return;
-    this.#settling = setImmediate(() => {
+    this.#settling = nextTurn(() => {
       this.#settling = undefined;
       this.settle();
     });

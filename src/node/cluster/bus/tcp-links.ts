@@ -111,7 +111,7 @@ export class TcpLinks {
 
   #listenOn(host: string, port: number): Promise<void> {
     const server = createServer((socket) => {
-      this.#options.accepted(socket);
+      if (!this.#options.speaksTls()) this.#options.accepted(socket);
       if (this.#options.speaksTls()) this.#tlsAcceptor.accept(socket);
       else this.#accept(socket);
     });

@@ -15,7 +15,7 @@ import { Holds, type PauseReason } from './holds.ts';
 import { Interruption, type SuspendedCall } from './interruption.ts';
 import { KeyWaiters } from './key-waiters.ts';
 import { KeyspaceEvents } from './keyspace-events.ts';
-import { memoryRefusal } from './memory-gate.ts';
+import { hasMemoryLimit, memoryRefusal } from './memory-gate.ts';
 import { Replay } from './replay.ts';
 import type { MasterSession, QueuedCall, Session } from './session.ts';
 import { Transactions } from './transactions.ts';
@@ -150,9 +150,9 @@ export class Dispatcher {
       const redirection = this.#route(session, command, argv, isExec ? queue : undefined, bits);
       if (redirection !== undefined) return this.#redirected(session, command, redirection, isExec);
     }
-    const { replication, persistence, eviction, clientEviction, tracking } = parts;
+    const { replication, persistence, clientEviction, tracking } = parts;
     if (clientEviction.limitBytes > 0 && clientEviction.run(session)) return NO_REPLY;
-    if (eviction.limited && !this.#interruption.active) {
+    if (hasMemoryLimit(parts, session) && !this.#interruption.active) {
       const refusal = memoryRefusal(parts, session, command, bits);
       if (refusal !== undefined) return this.#reject(session, command, refusal);
     }
@@ -163,6 +163,7 @@ export class Dispatcher {
       persistence.loading ||
       persistence.refusal !== undefined ||
       session.kind !== 'normal' ||
+      session.simulated !== undefined ||
       this.#minReplicas !== 0
     ) {
       const refusal = stateRefusal(parts, session, command, bits, allBits);
@@ -183,6 +184,15 @@ export class Dispatcher {
     const reply = this.#run(session, command, argv);
     if (session.asking || session.tracking !== undefined) this.#clearOneShotFlags(session, command);
     return reply;
+  }
+
+  /** Rejects a request with this error text as a gate of `execute` would, for a simulated fault. */
+  fail(session: Session, command: Command | undefined, text: string): string {
+    session.lastCommand = command;
+    // EXEC replies with these as they are, and wraps all others.
+    if (command === undefined || !/^(?:MOVED|ASK|TRYAGAIN|CROSSSLOT|CLUSTERDOWN|EXECABORT)\b/.test(text))
+      return this.#reject(session, command, text);
+    return this.#redirected(session, command, error(text), command.name === 'exec');
   }
 
   /** Since Redis 7.2, the ACL applies again when a blocked command continues. */

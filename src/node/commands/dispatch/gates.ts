@@ -56,6 +56,19 @@ export function goodReplicas(parts: CommandNode): number {
   ).length;
 }
 
+/** The error text for writes while the node cannot save its data. */
+export function diskRefusal({ persistence }: CommandNode, session: Session): string | undefined {
+  return session.simulated?.state === 'disk full'
+    ? 'MISCONF Errors writing to the AOF file: No space left on device'
+    : persistence.refusal;
+}
+
+/** True if the node is a read only replica for this client. */
+export function isReadOnly({ replication, config }: CommandNode, session: Session): boolean {
+  if (session.simulated?.state === 'read only') return true;
+  return replication.role === 'replica' && session.kind !== 'master' && config.flag('replica-read-only');
+}
+
 const subscriberCommands: ReadonlySet<string> = new Set([
   'ping',
   'subscribe',
@@ -79,9 +92,9 @@ export function stateRefusal(
   bits: number,
   allBits: number,
 ): string | undefined {
-  const { config, replication, persistence } = parts;
+  const { config, replication } = parts;
   const isWrite = (bits & flagBits.write) !== 0;
-  const { refusal } = persistence;
+  const refusal = diskRefusal(parts, session);
   // PING fails too, so that health checks notice.
   if (refusal !== undefined && (isWrite || command.name === 'ping') && session.kind !== 'master')
     return refusal;
@@ -102,8 +115,7 @@ export function stateRefusal(
     if ((isWrite || isRead) && parts.dispatch.pausedFor('failover')) return undefined;
     if (isWrite || isRead) return `REDIRECT ${replication.master.host}:${replication.master.port}`;
   }
-  if (isReplica && isWrite && session.kind !== 'master' && config.flag('replica-read-only'))
-    return "READONLY You can't write against a read only replica.";
+  if (isWrite && isReadOnly(parts, session)) return "READONLY You can't write against a read only replica.";
   if (session.kind === 'pubsub' && session.resp === 2 && !subscriberCommands.has(command.fullName)) {
     return (
       `ERR Can't execute '${command.fullName}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET ` +
@@ -117,7 +129,7 @@ export function stateRefusal(
     !config.flag('replica-serve-stale-data')
   )
     return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
-  if (parts.loading) {
+  if (parts.loading || session.simulated?.state === 'loading') {
     // During an asynchronous load, the old data set is still served.
     const refused = replication.asyncLoading
       ? (bits & flagBits.no_async_loading) !== 0

@@ -4,6 +4,7 @@
  * Source: Redis networking.c pauseClients, BLOCKED_POSTPONE; Redis blocks the whole server instead of single keys.
  */
 import type { Clock, Timer } from '../../../core/clock.ts';
+import { defer } from '../../../core/real-time.ts';
 import type { Session } from './session.ts';
 
 /** Each reason has its own timeout. Source: server.h pause_purpose. */
@@ -145,7 +146,7 @@ export class Holds {
    * atomic and this may run inside one.
    */
   #retryAll(): void {
-    queueMicrotask(() => {
+    defer(() => {
       const waiting = this.#waiting;
       this.#waiting = [];
       for (const session of waiting) session.retry();

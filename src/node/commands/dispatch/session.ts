@@ -25,6 +25,13 @@ interface Rights {
   readsAllKeys(command: Command, argv: readonly string[]): boolean;
 }
 
+/** Faults that trib/testing simulates for a client. The gates treat them like real ones. */
+export interface SimulatedFaults {
+  readonly state: 'loading' | 'out of memory' | 'read only' | 'disk full' | undefined;
+  /** The error text, with its code, for a command that a transaction or a script is about to run. */
+  takeFailure(command: Command, caller: 'exec' | 'script'): string | undefined;
+}
+
 export interface Session {
   /** "ip:port", or "" for an internal client. */
   readonly address: string;
@@ -53,6 +60,7 @@ export interface Session {
   /** A watched key has changed. */
   watchBroken: boolean;
   watchCount: number;
+  simulated: SimulatedFaults | undefined;
   /**
    * Defined from the first CLIENT TRACKING ON. `caching`: CLIENT CACHING was sent; applies to
    * the next command only.

@@ -74,8 +74,10 @@ export class Transactions {
 
   /** Checks the ACL again, because it may have changed since the command was queued. */
   #refusal(client: Session, command: Command, argv: readonly string[]): string | undefined {
-    if (client.user.unrestricted) return undefined;
-    const refusal = this.#deps.acl().refusalInExec(client, command, argv);
+    const denial = client.user.unrestricted
+      ? undefined
+      : this.#deps.acl().refusalInExec(client, command, argv);
+    const refusal = denial ?? client.simulated?.takeFailure(command, 'exec');
     if (refusal === undefined) return undefined;
     const reply = error(refusal);
     this.#deps.caller.errors.count(client, command, reply);

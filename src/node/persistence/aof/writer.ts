@@ -5,6 +5,7 @@
  */
 
 import type { Clock } from '../../../core/clock.ts';
+import { nextTurn } from '../../../core/real-time.ts';
 import { stallThread } from '../../../core/stall.ts';
 import type { Config } from '../../config/config.ts';
 import type { Log } from '../../config/log.ts';
@@ -116,7 +117,7 @@ export class AofWriter {
     this.#fedWrites++;
     if (this.#planned) return;
     this.#planned = true;
-    setImmediate(() => {
+    nextTurn(() => {
       this.#planned = false;
       this.flush();
     });

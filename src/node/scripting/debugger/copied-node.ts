@@ -4,7 +4,7 @@
  * Redis forks a child process instead: eval.c ldbStartSession.
  */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { nextTurn } from '../../../core/real-time.ts';
 import { integer } from '../../../protocol/resp/encode.ts';
 import { globMatches } from '../../../protocol/text/glob.ts';
 import type { Client } from '../../clients/client.ts';
@@ -79,7 +79,7 @@ export class CopiedNode implements ScriptCalls {
       for (const entry of database.entries()) {
         if (!known.has(entry.key) && !database.isExpired(entry)) this.#copyEntry(index, entry);
         if (clock.monotonicMs() < sliceEndMs) continue;
-        await nextTurn();
+        await new Promise<void>(nextTurn);
         sliceEndMs = clock.monotonicMs() + SLICE_MS;
       }
       known.clear();
