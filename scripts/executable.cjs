@@ -1,7 +1,15 @@
 // The main program of the executable that `npm run package` makes. Its files are unpacked into the user's cache folder
 // or a temporary one, and run from there. To its own files the executable is what `node` is to scripts, because trib
 // starts its nodes with process.execPath.
-const { existsSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } = require('node:fs');
+const {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} = require('node:fs');
 const { createRequire } = require('node:module');
 const { homedir, tmpdir } = require('node:os');
 const { dirname, isAbsolute, join, sep } = require('node:path');

@@ -101,7 +101,7 @@ async function allInput(): Promise<string> {
 }
 
 async function unknownCommand(name: string, known: readonly string[]): Promise<TribError> {
-  const { suggestionFor } = await import('./suggest.ts');
+  const { suggestionFor } = await import('../core/suggest.ts');
   const meant = suggestionFor(name, known);
   return new TribError('usage', `Unknown command "${name}".`, {
     hint: `${meant === undefined ? '' : `Did you mean \`trib ${meant}\`?\n`}See: trib --help`,

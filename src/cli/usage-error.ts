@@ -4,7 +4,7 @@
  */
 import { stripVTControlCharacters } from 'node:util';
 import { TribError } from '../core/errors.ts';
-import { suggestionFor } from './suggest.ts';
+import { suggestionFor } from '../core/suggest.ts';
 
 /** Returns other errors unchanged. */
 export function translateUsageError(error: unknown, commandId: string): unknown {

@@ -7,6 +7,7 @@ import { connect, type Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import { nextTurn } from '../core/real-time.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { isMaxClients } from '../protocol/text/server-replies.ts';
 import {
@@ -60,7 +61,7 @@ export class Connection {
     // More usually follows a full read at once. redis-parser would join the parts of a long string in a pool that only
     // grows, and new memory is slow.
     if (chunk.length < FULL_READ_BYTES) this.#parse();
-    else if (this.#unparsed.length === 1) setImmediate(() => this.#parse());
+    else if (this.#unparsed.length === 1) nextTurn(() => this.#parse());
   };
   readonly #onError = (error: Error): void =>
     this.#fail(tlsFailure(this.address, error) ?? this.#lost(messageOf(error)));

@@ -121,9 +121,7 @@ function withSentinelOption(argv: readonly string[], program: string): readonly 
 export async function main(given: readonly string[]): Promise<void> {
   const first = given[0];
   if (first === '-v' || first === '--version') {
-    process.stdout.write(
-      `trib-node: Redis server v=${redisVersion} sha=00000000:0 malloc=v8 bits=64 build=0\n`,
-    );
+    stdoutWriter()(`trib-node: Redis server v=${redisVersion} sha=00000000:0 malloc=v8 bits=64 build=0\n`);
     return;
   }
   if (first === '-h' || first === '--help') {

@@ -3,8 +3,8 @@
  * message: a runner shows no hint.
  */
 import { inspect } from 'node:util';
-import { suggestionFor } from '../cli/suggest.ts';
 import { TribError } from '../core/errors.ts';
+import { suggestionFor } from '../core/suggest.ts';
 import { allRows, sentinelRows } from '../node/command-list.ts';
 import { directiveTable } from '../node/config/directives.ts';
 import { otherDirectives } from '../node/config/load.ts';

@@ -4,6 +4,10 @@ import { parseTopologyFile } from '../../src/operations/topology/file.ts';
 const parse = (text: string) => parseTopologyFile(text, 'cluster.yaml');
 
 describe('topology files', () => {
+  it('are not parsed if they are long and have no nodes', async () => {
+    await expect(parse('['.repeat(100_000))).rejects.toThrow('is not a topology file: "nodes" is missing.');
+  });
+
   it('list nodes with optional roles, zones and weights', async () => {
     const text = `
 # Two fixed masters, the rest as it fits.

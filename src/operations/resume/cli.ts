@@ -88,7 +88,7 @@ async function choose(
 function nothingToResume(done: readonly Candidate[]): TribError {
   const finished = done.map((candidate) => `Removed a plan that is already done: ${nameOf(candidate)}.`);
   const advice =
-    'All plans started on this machine are done. To finish slots that another tool or machine left half moved: trib fix HOST:PORT';
+    'All plans saved on this machine are done. To finish slots that another tool or machine left half moved: trib fix HOST:PORT';
   return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, advice].join('\n') });
 }
 

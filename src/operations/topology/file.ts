@@ -7,10 +7,15 @@ import { type Address, formatAddress, parseAddress } from '../../protocol/text/a
 
 type Yaml = typeof import('yaml');
 
+/** For a longer text of another kind, the parser can take a minute to find out what is wrong. */
+const quicklyParsedLength = 32 * 1024;
+
 /** `file` is the name in errors. Throws a TribError ("usage"). */
 export async function parseTopologyFile(saved: string, file: string): Promise<Layout> {
   // The parser ignores lone carriage returns, which end lines in YAML. No-break spaces look like spaces in an editor.
   const text = saved.replace(/\r\n?/g, '\n').replaceAll('\u00a0', ' ');
+  if (text.length > quicklyParsedLength && !/\bnodes["']?\s*:/.test(text))
+    throw new TribError('usage', `${file} is not a topology file: "nodes" is missing.`);
   // Half a megabyte of code that only topology files need.
   const yaml = await import('yaml');
   const lines = new yaml.LineCounter();
