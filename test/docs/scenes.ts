@@ -189,15 +189,22 @@ export const scenes: Readonly<Record<string, Scene>> = {
   'docs/testing.md': {
     steps: {
       'ts 1': {
-        files: { 'first.ts': 'ts 1', 'second.ts': 'ts 2', 'third.ts': 'ts 3', 'fourth.ts': 'ts 4' },
+        files: {
+          'first.ts': 'ts 1',
+          'second.ts': 'ts 2',
+          'tls.ts': 'ts 3',
+          'moved.ts': 'ts 4',
+          'sentinel.ts': 'ts 5',
+        },
         run: [
           'mkdir node_modules && ln -s "$PROJECT" node_modules/trib && ln -s "$PROJECT"/node_modules/{ioredis,vitest} node_modules',
           'esbuild first.ts --target=node20 --outfile=first.mjs && test "$(node first.mjs)" = Ada',
         ],
       },
       'ts 2': { run: ['cp second.ts failover.test.ts && vitest run --root . failover.test.ts'] },
-      'ts 3': { run: ['esbuild third.ts --outfile=third.mjs && test "$(node third.mjs)" = 1'] },
-      'ts 4': { run: ['esbuild fourth.ts --outfile=fourth.mjs && test "$(node fourth.mjs)" = Ada'] },
+      'ts 3': { run: ['esbuild tls.ts --target=node20 --outfile=tls.mjs && node tls.mjs'] },
+      'ts 4': { run: ['esbuild moved.ts --outfile=moved.mjs && test "$(node moved.mjs)" = 1'] },
+      'ts 5': { run: ['esbuild sentinel.ts --outfile=sentinel.mjs && test "$(node sentinel.mjs)" = Ada'] },
     },
   },
 
