@@ -2,6 +2,7 @@
 
 import type { TribEvent } from '../runtime/events.ts';
 import type { OperationOptions } from '../runtime/options.ts';
+import type { WaitForNodesOptions } from '../runtime/wait-for-nodes.ts';
 import { Asker } from './ask.ts';
 import { approvesAll } from './environment.ts';
 import { play } from './play.ts';
@@ -16,6 +17,8 @@ export interface ChangeFlags {
   readonly 'ignore-lagging-replicas'?: boolean | undefined;
   readonly 'replica-timeout'?: number | undefined;
   readonly 'allow-data-loss'?: boolean | undefined;
+  /** Seconds. */
+  readonly 'wait-for-nodes'?: number | undefined;
   readonly plan?: string | undefined;
   /** Maximum time for nodes to discover each other and agree, in milliseconds. */
   readonly 'join-timeout'?: number | undefined;
@@ -38,7 +41,7 @@ export interface Change {
 export async function runChange(
   session: Session,
   { output, planOrigin, flags, question, questionOnPipe, asker = new Asker(session) }: Change,
-  begin: (options: OperationOptions) => AsyncGenerator<TribEvent, void>,
+  begin: (options: OperationOptions & WaitForNodesOptions) => AsyncGenerator<TribEvent, void>,
 ): Promise<void> {
   const onPipe = questionOnPipe ?? question.replace(/\?$/, ' (yes/no)? ');
   const approve = async (): Promise<boolean> => asker.confirm(asker.onTerminal ? question : onPipe, '--yes');
@@ -59,6 +62,7 @@ export async function runChange(
         replicaTimeoutMs: flags['replica-timeout'],
         allowDataLoss: flags['allow-data-loss'],
         dryRun: flags['dry-run'],
+        waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),
         ...(flags['join-timeout'] === undefined ? {} : { joinTimeoutMs: flags['join-timeout'] }),
       }),
   );

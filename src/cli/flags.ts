@@ -109,3 +109,12 @@ export const dataLossFlags = {
     helpGroup: 'SAFETY',
   }),
 };
+
+/** For commands that start-up scripts run while the nodes are starting. */
+export const waitForNodesFlags = {
+  'wait-for-nodes': seconds({
+    summary: 'First wait this long for host names to resolve, and for nodes to start and load their data.',
+    min: 0,
+    max: 86_400,
+  }),
+};

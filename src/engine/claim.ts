@@ -9,12 +9,13 @@ import type { Reply } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../cluster/topology.ts';
 import { delay, type Timer } from '../core/clock.ts';
-import { TribError } from '../core/errors.ts';
+import type { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseClients } from '../protocol/text/client-list.ts';
+import { Conflict } from '../runtime/conflict.ts';
 import { jobsChannel } from '../runtime/jobs/messages.ts';
 import { jobsRunning, otherSlotJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
 import type { Tools } from '../runtime/options.ts';
@@ -109,7 +110,7 @@ export class Claim {
       if (jobId === undefined || jobId === this.#tools.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfNode(node)}.`;
       const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
-      return [{ jobId, refusal: new TribError('unsafe', message, { hint }) }];
+      return [{ jobId, refusal: new Conflict(message, { hint }) }];
     });
   }
 

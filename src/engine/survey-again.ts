@@ -10,10 +10,10 @@ import {
   type Silence,
   type Topology,
 } from '../cluster/topology.ts';
-import { TribError } from '../core/errors.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
+import { Conflict } from '../runtime/conflict.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
 import { askNode } from '../survey/survey.ts';
@@ -38,7 +38,7 @@ export async function* surveyAgain(
   const heading = 'The cluster has changed since the plan was made:';
   const reasons = whyNotAsApproved(plan, approved, now);
   if (reasons.length > 0) {
-    throw new TribError('unsafe', [heading, ...changes, ...reasons].join('\n  '), {
+    throw new Conflict([heading, ...changes, ...reasons].join('\n  '), {
       hint: 'Nothing was changed. Run the command again for a new plan.',
     });
   }

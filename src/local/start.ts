@@ -33,6 +33,8 @@ export interface StartRequest {
   readonly file?: ConfigFile | undefined;
   /** Returns the text of nodes.conf for each port. Undefined: the nodes are not in a cluster yet. */
   readonly formed?: ((ports: readonly number[]) => ReadonlyMap<number, string>) | undefined;
+  /** Gets the names of the folders before they are created, so that none is forgotten if this program is killed. */
+  readonly onFolders?: ((names: readonly string[]) => void) | undefined;
 }
 
 interface ConfigFile {
@@ -75,6 +77,7 @@ export async function startNodes(
         ? await freePorts(request.count, random)
         : await portsFrom(request.firstPort, request.count, request.file === undefined);
     const nodes: PreparedNode[] = [];
+    request.onFolders?.(ports.map(String).filter((name) => !existsSync(join(request.dir, name))));
     const nodesConf = request.formed?.(ports);
     try {
       for (const port of ports) {

@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
+import type { Address } from '../protocol/text/addresses.ts';
 import type { Engine } from './engine.ts';
 import type { PasswordNote } from './password.ts';
 import type { NodeProcess } from './process.ts';
@@ -28,9 +29,16 @@ export interface LocalNode extends NodeProcess {
   readonly sentinel?: true | undefined;
 }
 
+interface Settings {
+  readonly nodeTimeoutMs: number;
+  readonly replicas?: number;
+}
+
 export interface LocalCluster {
   readonly version: 1;
   readonly engine: Engine;
+  /** The server's name on the PATH, or its path, unless that is redis-server. */
+  readonly program?: string | undefined;
   readonly startedAtMs: number;
   /** True if `trib up` created the folder; `trib down` then removes it. */
   readonly ownsDir: boolean;
@@ -38,7 +46,11 @@ export interface LocalCluster {
   /** Present for a master with replicas and Sentinels: its name among the Sentinels. */
   readonly masterName?: string | undefined;
   /** Present if the data is kept by `trib down`: the settings to restart the nodes with. */
-  readonly kept?: { readonly nodeTimeoutMs: number; readonly replicas?: number } | undefined;
+  readonly kept?: Settings | undefined;
+  /** The same settings, if the data is in memory only. Earlier versions did not save them. */
+  readonly inMemory?: Settings | undefined;
+  /** Present until the cluster was ready for the first time: the folders of the nodes that are started next. */
+  readonly starting?: readonly string[] | undefined;
   /** Present if the cluster has a password, which itself is not stored. */
   readonly password?: PasswordNote | undefined;
   /** Present if the cluster uses TLS. */
@@ -48,6 +60,15 @@ export interface LocalCluster {
 /** Selects the fields of a running node that are saved. */
 export function savedNode({ pid, startId, port, dir, sentinel }: LocalNode): LocalNode {
   return { pid, startId, port, dir, ...(sentinel === undefined ? {} : { sentinel }) };
+}
+
+export function addressOf({ port }: Pick<LocalNode, 'port'>): Address {
+  return { host: '127.0.0.1', port };
+}
+
+/** The engine as --engine names it. */
+export function engineName({ engine, program }: Pick<LocalCluster, 'engine' | 'program'>): string {
+  return program ?? engine;
 }
 
 const STATE_FILE = 'cluster.json';
@@ -107,12 +128,14 @@ export function readState(dir: string): LocalCluster | undefined {
 }
 
 function parseState(text: string): LocalCluster | undefined {
+  // Only a plain name: `trib down` removes this folder and must never remove anything else.
+  const folder = v.pipe(v.string(), v.digits());
+  const settings = v.looseObject({ nodeTimeoutMs: integer(), replicas: v.exactOptional(integer()) });
   const node = v.looseObject({
     pid: integer(2),
     startId: v.string(),
     port: integer(),
-    // Only a plain name: `trib down` removes this folder and must never remove anything else.
-    dir: v.pipe(v.string(), v.digits()),
+    dir: folder,
     sentinel: v.optional(v.literal(true)),
   });
   const tlsFiles = v.object({ cacert: v.string(), cert: v.string(), key: v.string() });
@@ -122,7 +145,10 @@ function parseState(text: string): LocalCluster | undefined {
     startedAtMs: v.fallback(v.number(), 0),
     ownsDir: v.boolean(),
     masterName: v.optional(v.string()),
-    kept: v.optional(v.looseObject({ nodeTimeoutMs: integer(), replicas: v.exactOptional(integer()) })),
+    program: v.optional(v.string()),
+    kept: v.optional(settings),
+    inMemory: v.optional(settings),
+    starting: v.optional(v.array(folder)),
     password: v.optional(v.object({ user: v.optional(v.string()), proof: v.optional(v.string()) })),
     tls: v.optional(v.union([v.literal('made'), tlsFiles])),
     nodes: v.array(node),

@@ -205,6 +205,8 @@ export interface Finished {
   readonly outcome: 'done' | 'planned' | 'declined' | 'interrupted';
   /** True if the operation succeeded and found no problem. */
   readonly ok: boolean;
+  /** Present if `ifNotExists` or `ifExists` found nothing to do. */
+  readonly unchanged?: true;
   /** Number of slots and keys moved. */
   readonly slots: number;
   readonly keys: number;
@@ -218,4 +220,12 @@ export function finishedWithoutMoves(
   tookMs: number,
 ): Finished {
   return { type: 'finished', operation, outcome: 'done', ok, slots: 0, keys: 0, tookMs: Math.round(tookMs) };
+}
+
+/** The last events of an operation that found the wanted state. */
+export function unchanged(operation: Finished['operation'], state: string, tookMs: number): TribEvent[] {
+  return [
+    { type: 'note', severity: 'note', message: `${state} Nothing was changed.` },
+    { ...finishedWithoutMoves(operation, true, tookMs), unchanged: true },
+  ];
 }

@@ -123,14 +123,23 @@ export class JsonView implements View {
 
   pause(): void {}
 
-  #end({ ok, operation, outcome, slots, keys, tookMs }: Finished): void {
+  #end({ ok, operation, outcome, unchanged, slots, keys, tookMs }: Finished): void {
     if (this.#replies.length > 0) this.#document['replies'] = this.#replies;
     if (this.#files.length > 0) this.#document['files'] = this.#files;
     if (this.#restarted.length > 0) this.#document['restarted'] = this.#restarted;
     if (this.#notes.length > 0) this.#document['notes'] = this.#notes;
     if (this.#differing.length > 0) this.#document['differing'] = this.#differing;
     const moved = this.#movesSlots || this.#output.countsMoves ? { slots, keys } : {};
-    const document = { ok, operation, outcome, ...moved, tookMs, ...this.#document, ...this.reports };
+    const document = {
+      ok,
+      operation,
+      outcome,
+      unchanged,
+      ...moved,
+      tookMs,
+      ...this.#document,
+      ...this.reports,
+    };
     this.#session.write(`${JSON.stringify(document, undefined, 2)}\n`);
   }
 }

@@ -18,7 +18,8 @@ export function startLines(step: Step, { paint }: Pick<Session, 'paint'>): strin
 
 /** Last line of a successful operation. */
 export function closing(line: string): (event: Finished, session: Session) => string[] {
-  return ({ outcome, ok }, { paint }) => (outcome === 'done' && ok ? [paint('green', `[OK] ${line}`)] : []);
+  return ({ outcome, ok, unchanged }, { paint }) =>
+    outcome === 'done' && ok && !unchanged ? [paint('green', `[OK] ${line}`)] : [];
 }
 
 export function movedText({ slots, keys }: Finished): string {

@@ -11,6 +11,7 @@ import { output } from './lines.ts';
 import { addNode } from './run.ts';
 
 export interface AddNodeFlags extends ChangeFlags {
+  readonly 'if-not-exists': boolean;
   readonly replica: boolean;
   readonly 'master-id'?: string | undefined;
 }
@@ -37,6 +38,7 @@ export async function runAddNode(
       addNode({
         ...options,
         newNode,
+        ifNotExists: flags['if-not-exists'],
         seeds,
         request: (topology) => {
           // Scripts get redis-cli's message about uncovered slots.

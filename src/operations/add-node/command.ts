@@ -1,7 +1,7 @@
 /** `trib add-node`: adds an empty node to a cluster. */
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, planFlags } from '../../cli/flags.ts';
+import { consentGiven, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
 
 export class AddNode extends TribCommand {
   static override group = { name: 'nodes', position: 2 } as const;
@@ -26,6 +26,10 @@ export class AddNode extends TribCommand {
       aliases: ['primary-id'],
       dependsOn: ['replica'],
     }),
+    'if-not-exists': boolean({
+      summary: 'Succeed if the node is a member already, and finish adding it if needed.',
+    }),
+    ...waitForNodesFlags,
     ...planFlags,
     yes: consentGiven,
   };

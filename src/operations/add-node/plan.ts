@@ -37,6 +37,16 @@ export function planAddNode(topology: Topology, newcomer: Newcomer, request: Add
   refuseNewMembers(topology, 'adding a node');
   const master = request.as === 'replica' ? masterFor(topology, newcomer, request.masterId) : undefined;
   refuseNewcomer(topology, newcomer);
+  return planJoin(topology, newcomer, request, master);
+}
+
+/** `master`: undefined for a node that joins as a master. */
+export function planJoin(
+  topology: Topology,
+  newcomer: Newcomer,
+  request: AddNodeRequest,
+  master: ClusterNode | undefined,
+): AddNodePlan {
   const members = answeringNodes(topology);
   const node = refTo(newcomer.node);
   const steps: Step[] = [
@@ -69,6 +79,11 @@ export function refuseNewcomer(topology: Topology, { node, libraries }: Newcomer
   }
   refuseUsed(node);
   for (const other of topology.nodes) refuseMixture([other, node]);
+  refuseLibraries({ node, libraries });
+}
+
+/** Throws a TribError ("unsafe") if the node has functions. */
+export function refuseLibraries({ node, libraries }: Newcomer): void {
   if (libraries === 0) return;
   throw new TribError(
     'unsafe',
@@ -84,9 +99,15 @@ export function functionSteps(topology: Topology, { node }: Newcomer): Step[] {
   return source === undefined ? [] : [{ kind: 'copy-functions', source: refTo(source), target: refTo(node) }];
 }
 
-function masterFor(topology: Topology, { node }: Newcomer, masterId: string | undefined): ClusterNode {
+/** `except`: IDs of nodes that do not count. Throws a TribError. */
+export function masterFor(
+  topology: Topology,
+  { node }: Newcomer,
+  masterId: string | undefined,
+  except: ReadonlySet<string> = new Set(),
+): ClusterNode {
   if (masterId === undefined) {
-    const master = homeFor(topology, { host: node.address.host, except: new Set() });
+    const master = homeFor(topology, { host: node.address.host, except });
     if (master !== undefined) return master;
     throw new TribError('unsafe', 'No reachable master can take a replica.');
   }

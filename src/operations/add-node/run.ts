@@ -1,18 +1,28 @@
 /** Adds a new, empty node to a cluster. */
+
+import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
-import type { Topology } from '../../cluster/topology.ts';
+import { isUp, loadingMasters } from '../../cluster/node-state.ts';
+import { missingFor } from '../../cluster/readiness.ts';
+import { nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { inTurn } from '../../engine/take-turns.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
+import { type TribEvent, unchanged } from '../../runtime/events.ts';
+import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
+import { librariesOf } from '../../steps/copy-functions.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
-import { masterNamed } from '../../survey/named-node.ts';
+import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
-import { type AddNodeRequest, planAddNode } from './plan.ts';
+import { type AddNodeRequest, type Newcomer, planAddNode } from './plan.ts';
+import { planRestOfAddNode, roleOf } from './plan-rest.ts';
 import { surveyNewcomer } from './run-newcomer.ts';
 
-export interface AddNodeOptions extends SeededOptions {
+export interface AddNodeOptions extends SeededOptions, WaitForNodesOptions {
+  /** Succeed if the node is a member already, and finish adding it if needed. */
+  readonly ifNotExists?: boolean | undefined;
   readonly newNode: Address;
   /** Returns the request for the surveyed cluster, with nodes named by ID or address. */
   readonly request: (topology: Topology) => AddNodeRequest;
@@ -24,14 +34,77 @@ export interface AddNodeOptions extends SeededOptions {
  */
 export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
-    yield { type: 'checked', topology, findings: findProblems(topology) };
-    const asked = options.request(topology);
-    const master =
-      asked.masterId === undefined ? undefined : await masterNamed(tools.pool, topology, asked.masterId);
-    const request = { ...asked, masterId: master?.id };
-    const newcomer = await surveyNewcomer(tools.pool, options.newNode);
-    const plan = planAddNode(topology, newcomer, request);
-    yield yield* runPlan(plan, topology, tools, options);
+    const { pool, clock } = tools;
+    const startMs = clock.monotonicMs();
+    yield* waitForNodes([options.newNode], tools, options, (impatient) => whyUnavailable(impatient, options));
+    const look = (): Promise<Topology> => whenSettled(() => survey(pool, options.seeds), clock);
+    const first = await look();
+    const request = options.request(first);
+    // Runs that chose at the same time would all choose the same master.
+    const choosesMaster = request.as === 'replica' && request.masterId === undefined;
+    if (options.ifNotExists !== true && !choosesMaster) {
+      yield* add(first, request, tools, options);
+      return;
+    }
+    yield* inTurn('add-node', slotHolders(first), tools, options, async function* () {
+      const topology = await look();
+      if (options.ifNotExists === true) yield* addIfMissing(topology, request, tools, options, startMs);
+      else yield* add(topology, request, tools, options);
+    });
   });
+}
+
+/** The script that creates the cluster may still be running. */
+async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Promise<string[]> {
+  const topology = await survey(pool, seeds);
+  return [
+    ...loadingMasters(topology).map((node) => `${nameOfNode(node)} is loading its data.`),
+    ...missingFor('ok', topology, new Map()).map((reason) => `${reason}.`),
+  ];
+}
+
+async function* add(
+  topology: Topology,
+  { as, masterId }: AddNodeRequest,
+  tools: Tools,
+  options: AddNodeOptions,
+): AsyncGenerator<TribEvent, void> {
+  yield { type: 'checked', topology, findings: findProblems(topology) };
+  const master = masterId === undefined ? undefined : await masterNamed(tools.pool, topology, masterId);
+  const newcomer = await surveyNewcomer(tools.pool, options.newNode);
+  const plan = planAddNode(topology, newcomer, { as, masterId: master?.id });
+  yield yield* runPlan(plan, topology, tools, options);
+}
+
+async function* addIfMissing(
+  topology: Topology,
+  { as, masterId }: AddNodeRequest,
+  tools: Tools,
+  options: AddNodeOptions,
+  startMs: number,
+): AsyncGenerator<TribEvent, void> {
+  const { pool, clock } = tools;
+  yield { type: 'checked', topology, findings: findProblems(topology) };
+  const master = masterId === undefined ? undefined : await nodeNamed(pool, topology, masterId);
+  const newcomer = await withoutCopiedLibraries(pool, topology, await surveyNewcomer(pool, options.newNode));
+  const plan = planRestOfAddNode(topology, newcomer, { as, masterId: master?.id });
+  if (plan !== undefined) {
+    yield yield* runPlan(plan, topology, tools, options);
+    return;
+  }
+  const state = `${nameOfNode(newcomer.node)} is in the cluster already, as ${roleOf(topology, newcomer.node)}.`;
+  yield* unchanged('add-node', state, clock.monotonicMs() - startMs);
+}
+
+/** An interrupted run may have given the node the functions of the cluster. */
+async function withoutCopiedLibraries(
+  pool: ClientPool,
+  topology: Topology,
+  newcomer: Newcomer,
+): Promise<Newcomer> {
+  const source = slotHolders(topology).find(isUp);
+  if (newcomer.libraries === 0 || source === undefined) return newcomer;
+  const shared = await librariesOf(pool.at(source.address));
+  const own = await librariesOf(pool.at(newcomer.node.address));
+  return { ...newcomer, libraries: [...own].filter(([name, code]) => shared.get(name) !== code).length };
 }

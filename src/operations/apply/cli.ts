@@ -11,7 +11,7 @@ import { TribError } from '../../core/errors.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { type ApplyFlags, runApplyTopology } from '../topology/cli.ts';
-import { outputOf } from './lines.ts';
+import { outputOf, withSlotsLeft } from './lines.ts';
 import { apply } from './run.ts';
 
 export async function runApply(
@@ -65,6 +65,6 @@ export async function applyPlan(
   await runChange(
     session,
     { output: await outputOf(plan), planOrigin: file, flags, question: 'Do you want to run this plan?' },
-    (options) => apply({ ...options, ...means, plan }),
+    (options) => withSlotsLeft(apply({ ...options, ...means, plan })),
   );
 }

@@ -2,7 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
@@ -26,6 +26,7 @@ export class Apply extends TribCommand {
     ...moveFlags,
     ...guardFlags,
     ...dataLossFlags,
+    ...waitForNodesFlags,
     ...planFlags,
     ...sourceFlags,
     ...restartFlags,

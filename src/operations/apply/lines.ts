@@ -1,7 +1,13 @@
 /** Output of a saved plan: pipes get its steps, terminals the preview and result of the operation that made it. */
 
-import type { Output } from '../../cli/views/output.ts';
-import type { Plan, PlanOperation } from '../../plan/plan.ts';
+import { slotsAtTarget } from '../../cli/left-of-plan.ts';
+import type { Output, Preview } from '../../cli/views/output.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
+import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
+import { countMovedSlots } from '../../plan/slots-of-plan.ts';
+import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { TribEvent } from '../../runtime/events.ts';
 
 const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   'add-node': () => import('../add-node/lines.ts'),
@@ -20,10 +26,41 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   topology: () => import('../topology/lines.ts'),
 };
 
-export async function outputOf({ operation }: Plan): Promise<Output> {
-  const { output } = await outputs[operation]();
+export async function outputOf(whole: Plan): Promise<Output> {
+  const { output } = await outputs[whole.operation]();
   // Its lines depend only on the plan.
-  if (operation === 'restart') return output;
+  if (whole.operation === 'restart') return output;
   const { terminal, countsMoves = false } = output;
-  return { terminal: { ...terminal, event: () => undefined, showsRemaining: true }, countsMoves };
+  const ofWhole = terminal?.preview;
+  // The preview of the operation describes the cluster before the first move.
+  const preview = (plan: Plan, topology: Topology): Preview => {
+    const [left, all] = [countMovedSlots(plan), countMovedSlots(whole)];
+    if (left === all && ofWhole !== undefined) return ofWhole(plan, topology);
+    return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
+  };
+  return {
+    terminal: { ...terminal, ...(ofWhole && { preview }), event: () => undefined, showsRemaining: true },
+    countsMoves,
+  };
+}
+
+/** Hides the slots that an earlier run has moved. The steps themselves keep them, and check them again. */
+export async function* withSlotsLeft(
+  events: AsyncGenerator<TribEvent, void>,
+): AsyncGenerator<TribEvent, void> {
+  let moved = new SlotSet();
+  const restOf = (step: Step): Step => {
+    if (step.kind !== 'move-slots') return step;
+    const left = [...SlotSet.fromRanges(step.slots)].filter((slot) => !moved.has(slot));
+    return left.length === 0 ? step : { ...step, slots: rangesOf(left) };
+  };
+  for await (const event of events) {
+    if (event.type === 'planned') {
+      moved = slotsAtTarget(event.plan, event.topology);
+      yield { ...event, plan: { ...event.plan, steps: event.plan.steps.map(restOf) } };
+    } else if (event.type === 'step-started' || event.type === 'step-finished')
+      yield { ...event, step: restOf(event.step) };
+    else if (event.type === 'interrupted') yield { ...event, left: event.left.map(restOf) };
+    else yield event;
+  }
 }

@@ -15,10 +15,11 @@ import { kindOf } from '../../plan/steps/kinds.ts';
 import { channel } from '../../runtime/channel.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { type OperationOptions, stepContext, type Tools } from '../../runtime/options.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { askNode, survey } from '../../survey/survey.ts';
 
-export interface ApplyOptions extends OperationOptions {
+export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
 }
 
@@ -26,6 +27,11 @@ export interface ApplyOptions extends OperationOptions {
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
     const { plan: given } = options;
+    yield* waitForNodes(
+      nodesInPlan(given).map(({ address }) => address),
+      tools,
+      options,
+    );
     const found = yield* surveyFor(given, tools, options);
     yield { type: 'surveyed', topology: found };
     const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);

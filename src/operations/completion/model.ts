@@ -56,7 +56,9 @@ export function completionOf(rows: readonly CommandRow[]): Completion {
   return { commands };
 }
 
-function flagWords({ name, type, char, summary = '', helpValue, options = [] }: FlagRow): FlagWords {
+function flagWords({ name, type, char, summary = '', helpValue, options: allowed = [] }: FlagRow): FlagWords {
+  // A path is allowed too, so oclif does not know these names.
+  const options = helpValue === 'SERVER' ? ['bundled', 'redis-server', 'valkey-server'] : allowed;
   return {
     name,
     char,

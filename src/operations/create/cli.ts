@@ -13,6 +13,7 @@ export interface CreateFlags extends ChangeFlags {
   readonly replicas?: number | undefined;
   /** Wait for masters to serve (undefined), for replicas to be connected too (true), or for neither (false). */
   readonly wait?: boolean | undefined;
+  readonly 'if-not-exists': boolean;
   readonly 'allow-few-masters': boolean;
 }
 
@@ -48,6 +49,7 @@ export async function runCreate(
         replicas: flags.replicas ?? 0,
         waitServing: flags.wait === true,
         serveAtOnce: flags.wait !== false,
+        ifNotExists: flags['if-not-exists'],
         allowFewMasters: flags['allow-few-masters'],
       }),
   );

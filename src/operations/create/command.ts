@@ -1,7 +1,7 @@
 /** `trib create`: creates a cluster from empty nodes, listed on the command line or in a topology file. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { planFlags, wholeNumber } from '../../cli/flags.ts';
+import { planFlags, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
 
 export class Create extends TribCommand {
   static override group = { name: 'nodes', position: 1 } as const;
@@ -13,6 +13,7 @@ export class Create extends TribCommand {
     '<%= config.bin %> create 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000',
     '<%= config.bin %> create 127.0.0.1:7000 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 127.0.0.1:7004 127.0.0.1:7005 --replicas 1 --yes',
     '<%= config.bin %> create cluster.yaml',
+    '<%= config.bin %> create 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 --yes --wait-for-nodes 60s --if-not-exists',
   ];
   static override strict = false;
   static override flags = {
@@ -30,6 +31,10 @@ export class Create extends TribCommand {
     'allow-few-masters': boolean({
       summary: 'Allow one or two masters. Automatic failover needs at least three.',
     }),
+    'if-not-exists': boolean({
+      summary: 'Succeed if the nodes form a cluster already, and finish one that is half made.',
+    }),
+    ...waitForNodesFlags,
     ...planFlags,
   };
 

@@ -34,7 +34,7 @@ export interface CreateRequest {
 }
 
 /** The roles in a new cluster. */
-interface Cast {
+export interface Cast {
   readonly masters: readonly { readonly node: ClusterNode; readonly slots: readonly SlotRange[] }[];
   readonly replicas: readonly ReplicaPlace<ClusterNode>[];
   readonly antiAffinity: AntiAffinity;
@@ -48,13 +48,16 @@ export function planCreate(topology: Topology, request: CreateRequest, random: R
   const { nodes } = topology;
   refuseTooFew(nodes.length, request);
   refuseAnyUsed(nodes);
+  return planCast(topology, castOf(nodes, request, random), request);
+}
+
+export function castOf(nodes: readonly ClusterNode[], request: CreateRequest, random: Random): Cast {
   const { masters, replicas, antiAffinity } = placeNodes(nodes, request.replicas, random);
-  const cast = {
+  return {
     masters: masters.map(({ node, slots }) => ({ node, slots: [slots] })),
     replicas,
     antiAffinity,
   };
-  return planCast(topology, cast, request);
 }
 
 /** Like planCreate, with given roles: masters get slots by weight. */
@@ -65,18 +68,27 @@ export function planCreateAs(
   request: CreateRequest,
 ): CreatePlan {
   refuseAnyUsed(topology.nodes);
+  return planCast(topology, weightedCast(masters, replicas, request), request);
+}
+
+/** Throws a TribError ("usage"). */
+export function weightedCast(
+  masters: readonly Weighted[],
+  replicas: readonly ReplicaPlace<ClusterNode>[],
+  request: CreateRequest,
+): Cast {
   refuseUselessWeights(masters);
   if (masters.length < fewestMasters && request.allowFewMasters !== true) throw tooFewMasters(masters.length);
   const slots = divideByWeight(masters.map(({ weight }) => weight));
-  const cast = {
+  return {
     masters: masters.map(({ node }, index) => ({ node, slots: slots[index] ?? [] })),
     replicas,
     antiAffinity: gradeOf(replicas),
   };
-  return planCast(topology, cast, request);
 }
 
-function planCast(
+/** Its steps skip what is done, so some nodes may have their roles already. */
+export function planCast(
   { nodes, seed }: Topology,
   { masters, replicas, antiAffinity }: Cast,
   request: CreateRequest,
@@ -107,8 +119,8 @@ function planCast(
     { kind: 'wait-agreement', nodes: all, roles: true },
   ];
   if (request.waitServing) steps.push({ kind: 'wait-serving', nodes: all });
-  else if (request.serveAtOnce === true && activations.length < holders.length)
-    steps.push({ kind: 'wait-serving', nodes: holders.map(({ node }) => refTo(node)) });
+  else if (request.serveAtOnce === true && activations.length < masters.length)
+    steps.push({ kind: 'wait-serving', nodes: masters.map(({ node }) => refTo(node)) });
   return {
     version: PLAN_VERSION,
     operation: 'create',
@@ -134,7 +146,8 @@ function tooFewMasters(count: number): TribError {
   });
 }
 
-function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = false }: CreateRequest): void {
+/** Throws a TribError ("usage"). */
+export function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = false }: CreateRequest): void {
   if (masterCount(nodeCount, replicas) >= (allowFewMasters ? 1 : fewestMasters)) return;
   if (allowFewMasters) {
     throw new TribError('usage', `${replicas} replicas per master need more than ${nodeCount} nodes.`);

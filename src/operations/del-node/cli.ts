@@ -9,6 +9,7 @@ import { output } from './lines.ts';
 import { delNode } from './run.ts';
 
 export interface DelNodeFlags extends ChangeFlags, MoveFlags {
+  readonly 'if-exists': boolean;
   readonly drain: boolean;
 }
 
@@ -26,6 +27,7 @@ export async function runDelNode(
       delNode({
         ...options,
         seeds,
+        ifExists: flags['if-exists'],
         request: () => ({
           nodeId: node,
           drain: flags.drain,

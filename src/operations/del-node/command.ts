@@ -18,6 +18,9 @@ export class DelNode extends TribCommand {
   static override strict = false;
   static override flags = {
     drain: boolean({ summary: 'First move the slots of the node to the other masters.' }),
+    'if-exists': boolean({
+      summary: 'Succeed if the node has left already, and finish removing it if needed.',
+    }),
     ...moveFlags,
     ...guardFlags,
     ...dataLossFlags,

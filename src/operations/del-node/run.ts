@@ -1,32 +1,87 @@
 /** Removes a node from a cluster. */
 
-import type { Topology } from '../../cluster/topology.ts';
+import { withViews } from '../../cluster/merge.ts';
+import { hasAddress, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { inTurn } from '../../engine/take-turns.ts';
 import { withTools } from '../../engine/with-tools.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type TribEvent, unchanged } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
-import { nodeNamed } from '../../survey/named-node.ts';
+import { nodeNamed, nodesNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
+import { findForgotten } from './run-absent.ts';
 
 export interface DelNodeOptions extends OperationOptions {
   /** Nodes of the cluster, tried in order; may include the leaving node. */
   readonly seeds: readonly Address[];
   readonly request: (topology: Topology) => DelNodeRequest;
+  /** Succeed if the node has left already, and finish removing it if needed. */
+  readonly ifExists?: boolean | undefined;
 }
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
-    yield { type: 'surveyed', topology };
-    const asked = options.request(topology);
-    const request = { ...asked, nodeId: (await nodeNamed(tools.pool, topology, asked.nodeId)).id };
-    const room = request.drain ? await measureRoom(tools.pool, topology, request.nodeId) : undefined;
-    const plan = planDelNode(topology, request, room);
-    yield yield* runPlan(plan, topology, tools, options);
+    const { pool, clock } = tools;
+    const startMs = clock.monotonicMs();
+    if (options.ifExists !== true) {
+      const topology = await whenSettled(() => survey(pool, options.seeds), clock);
+      yield { type: 'surveyed', topology };
+      yield* remove(topology, options.request(topology), tools, options);
+      return;
+    }
+    const holders = slotHolders(await survey(pool, options.seeds));
+    // The run before this one may remove the seed.
+    const seeds = [...options.seeds, ...holders.filter(hasAddress).map(({ address }) => address)];
+    yield* inTurn('del-node', holders, tools, options, async function* () {
+      const topology = await whenSettled(() => survey(pool, seeds), clock);
+      yield { type: 'surveyed', topology };
+      const state = yield* removeIfPresent(topology, options.request(topology), tools, options);
+      if (state !== undefined) yield* unchanged('del-node', state, clock.monotonicMs() - startMs);
+    });
   });
+}
+
+async function* remove(
+  topology: Topology,
+  request: DelNodeRequest,
+  tools: Tools,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  const { id: nodeId } = await nodeNamed(tools.pool, topology, request.nodeId);
+  const room = request.drain ? await measureRoom(tools.pool, topology, nodeId) : undefined;
+  yield yield* runPlan(planDelNode(topology, { ...request, nodeId }, room), topology, tools, options);
+}
+
+/** Returns a sentence if there is nothing to do. */
+async function* removeIfPresent(
+  topology: Topology,
+  request: DelNodeRequest,
+  tools: Tools,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, string | undefined> {
+  const word = request.nodeId.trim();
+  const isFound = (await nodesNamed(tools.pool, topology, word)).length > 0;
+  if (topology.nodes.length === 1 && slotHolders(topology).length === 0) {
+    const state = `${formatAddress(topology.seed)} is not part of a cluster.`;
+    if (isFound) return state;
+    throw new TribError('unsafe', state, {
+      hint: `To find out whether "${word}" has left, give a node that stays in the cluster as HOST:PORT.`,
+    });
+  }
+  if (isFound) {
+    yield* remove(topology, request, tools, options);
+    return undefined;
+  }
+  const forgotten = await findForgotten(tools.pool, topology, word);
+  if (forgotten === undefined) return `No node of the cluster matches "${word}".`;
+  // Slots that it still claims are not its to give.
+  const rest = { ...request, nodeId: forgotten.id, drain: false };
+  yield* remove(withViews(topology, [...viewsOf(topology), forgotten]), rest, tools, options);
+  return undefined;
 }

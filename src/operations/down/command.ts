@@ -14,12 +14,13 @@ export class Down extends BareCommand {
   static override flags = {
     dir: string({ summary: 'Folder that was given to "trib up".', helpValue: 'DIR' }),
     purge: boolean({ summary: 'Also delete the data of a cluster that was started with --keep.' }),
+    'if-exists': boolean({ summary: 'Succeed if the folder has no cluster.' }),
     ...outputFlags,
   };
 
   override async run(): Promise<void> {
     const { flags } = await this.parse(Down);
     const { runDown } = await import('./cli.ts');
-    await runDown(await this.session(flags, []), flags.dir, flags.purge);
+    await runDown(await this.session(flags, []), flags);
   }
 }

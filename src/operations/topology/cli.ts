@@ -33,6 +33,7 @@ export async function runDiff(words: readonly string[], openSession: OpenSession
 
 export interface CreateFromFlags extends ChangeFlags {
   readonly wait?: boolean | undefined;
+  readonly 'if-not-exists': boolean;
   readonly 'allow-few-masters': boolean;
 }
 
@@ -52,6 +53,7 @@ export async function runCreateFrom(
         layout,
         waitServing: flags.wait === true,
         serveAtOnce: flags.wait !== false,
+        ifNotExists: flags['if-not-exists'],
         allowFewMasters: flags['allow-few-masters'],
       }),
   );
@@ -78,6 +80,7 @@ export async function runApplyTopology(
         ...options,
         layout,
         prune: flags.prune,
+        serveAtOnce: true,
         allowFewMasters: flags['allow-few-masters'],
         moveOptions: moveOptionsOf(flags),
       }),

@@ -8,7 +8,8 @@ import { isSettled } from '../../cluster/merge.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { atAddress } from '../../survey/named-node.ts';
 import { askNode, survey } from '../../survey/survey.ts';
 import { newcomerOf } from '../add-node/run-newcomer.ts';
 import type { Found } from './plan-roster.ts';
@@ -42,9 +43,7 @@ export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise
   const ids = new Map(views.map(({ address, id }) => [formatAddress(address), id]));
   const away: Silence[] = [];
   for (const silence of silences) {
-    const known = cluster?.nodes.find(({ address, ip, hostname }) =>
-      [address.host, ip, hostname].some((host) => sameAddress({ host, port: address.port }, silence.address)),
-    );
+    const [known] = await atAddress(cluster?.nodes ?? [], silence.address);
     if (known === undefined) away.push(silence);
     else ids.set(formatAddress(silence.address), known.id);
   }

@@ -1,26 +1,32 @@
 /** Compares a cluster with a topology file, creates it, or changes it to match the file. */
 import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
-import { type Topology, viewsOf } from '../../cluster/topology.ts';
+import { type ClusterNode, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
-import { planCreateAs } from '../create/plan.ts';
-import { mayPromote, runCreatePlan } from '../create/run.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
+import { type Cast, type CreateRequest, planCreateAs, weightedCast } from '../create/plan.ts';
+import { mayPromote } from '../create/run.ts';
+import { createIfMissing } from '../create/run-if-missing.ts';
+import { runCreatePlan } from '../create/run-plan.ts';
 import { planApplyLayout } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
-import { type Found, rosterOf } from './plan-roster.ts';
+import { type Found, type Roster, rosterOf } from './plan-roster.ts';
 import { surveyLayout } from './run-survey.ts';
 
 export interface LayoutOptions extends OperationOptions {
   readonly layout: Layout;
 }
 
-export interface CreateFromOptions extends LayoutOptions {
+export interface CreateFromOptions extends LayoutOptions, WaitForNodesOptions {
+  /** Succeed if the nodes form a cluster already, and finish one that is half made. */
+  readonly ifNotExists?: boolean | undefined;
   readonly waitServing?: boolean;
   /** Have masters serve clients when this ends. */
   readonly serveAtOnce?: boolean;
@@ -28,7 +34,7 @@ export interface CreateFromOptions extends LayoutOptions {
   readonly allowFewMasters?: boolean;
 }
 
-export interface ApplyLayoutOptions extends CreateFromOptions {
+export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists'> {
   /** Remove nodes that the layout does not list; otherwise they are only reported. */
   readonly prune?: boolean;
   readonly moveOptions?: MoveOptions;
@@ -51,7 +57,19 @@ export function diff(options: LayoutOptions): AsyncGenerator<TribEvent, void> {
  */
 export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const found = await surveyLayout(tools.pool, options.layout);
+    const { layout } = options;
+    const addresses = addressesIn(layout);
+    yield* waitForNodes(addresses, tools, options);
+    if (options.ifNotExists === true) {
+      const request = requestOf(options, layout.replicas ?? 0);
+      yield* createIfMissing(
+        { addresses, request, castOf: (nodes) => castOf(layout, nodes, request) },
+        tools,
+        options,
+      );
+      return;
+    }
+    const found = await surveyLayout(tools.pool, layout);
     if (found.cluster === undefined) {
       yield* make(found, options, tools);
       return;
@@ -74,6 +92,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
 export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEvent, void> {
   const { layout, prune = false, moveOptions = defaultMoveOptions } = options;
   return withTools(options, async function* (tools) {
+    yield* waitForNodes(addressesIn(layout), tools, options);
     const found = await surveyLayout(tools.pool, layout);
     if (found.cluster === undefined) {
       yield* make(found, options, tools);
@@ -118,18 +137,43 @@ async function planFor(
   options: CreateFromOptions,
   tools: Tools,
 ): Promise<CreatePlan> {
-  const { holders, laidOut, nodeOf } = rosterOf(options.layout, found, false);
+  const { holders, replicas } = rolesOf(options.layout, found);
+  return planCreateAs(topology, holders, replicas, {
+    ...requestOf(
+      options,
+      options.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
+    ),
+    mayPromote: options.serveAtOnce === true && replicas.length > 0 && (await mayPromote(tools, topology)),
+  });
+}
+
+function requestOf(options: CreateFromOptions, replicas: number): CreateRequest {
+  const { waitServing = false, serveAtOnce = false, allowFewMasters = false } = options;
+  return { replicas, waitServing, serveAtOnce, allowFewMasters };
+}
+
+function rolesOf(layout: Layout, found: Found): Pick<Roster, 'holders'> & Pick<Cast, 'replicas'> {
+  const { holders, laidOut, nodeOf } = rosterOf(layout, found, false);
   const replicas = laidOut.replicas.flatMap((place) => {
     const [node, master] = [nodeOf(place.node), nodeOf(place.master)];
     return node === undefined || master === undefined ? [] : [{ node, master }];
   });
-  return planCreateAs(topology, holders, replicas, {
-    replicas: options.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
-    waitServing: options.waitServing ?? false,
-    serveAtOnce: options.serveAtOnce ?? false,
-    mayPromote: options.serveAtOnce === true && replicas.length > 0 && (await mayPromote(tools, topology)),
-    allowFewMasters: options.allowFewMasters ?? false,
+  return { holders, replicas };
+}
+
+/** The roles that the nodes of the layout would get if they were empty. */
+function castOf(layout: Layout, nodes: readonly ClusterNode[], request: CreateRequest): Cast {
+  const { holders, replicas } = rolesOf(layout, {
+    cluster: undefined,
+    newcomers: nodes.map((node) => ({ node: { ...node, slots: [], slotCount: 0 }, libraries: 0 })),
+    silences: [],
+    ids: new Map(nodes.map(({ address, id }) => [formatAddress(address), id])),
   });
+  return weightedCast(holders, replicas, request);
+}
+
+function addressesIn({ nodes }: Layout): Address[] {
+  return nodes.map(({ address: { host, port } }) => ({ host, port }));
 }
 
 /** The topology of nodes that are not in a cluster yet. */

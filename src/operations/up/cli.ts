@@ -10,15 +10,17 @@ import { systemClock } from '../../core/clock.ts';
 import { exitCodes, TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import { down } from '../../local/down.ts';
+import { removeIfEmpty, withLock } from '../../local/lock.ts';
 import { refuseUserName } from '../../local/password.ts';
+import { isRunning } from '../../local/process.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
-import { defaultDir } from '../../local/state.ts';
+import { defaultDir, engineName, ensureDir, type LocalCluster } from '../../local/state.ts';
 import { stepStarted } from '../create/lines.ts';
 import { downText, localClusterData, type UpSummary, upText } from './lines.ts';
 import { type UpRequest, up } from './run.ts';
-import { keptCluster } from './run-again.ts';
+import { clusterToContinue } from './run-again.ts';
 
-export interface UpFlags extends Omit<UpRequest, 'dir' | 'credentials'> {
+export interface UpFlags extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credentials'> {
   readonly dir: string | undefined;
   readonly detach: boolean;
   /** Names of the flags that were given, as opposed to defaults. */
@@ -35,13 +37,20 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
   const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
   const { credentials } = session;
   if (credentials?.username !== undefined) refuseUserName(credentials.username);
-  refuseOtherLayout(dir, flags);
+  const ownsDir = ensureDir(dir);
   const signals = new Endings();
   try {
     const startMs = systemClock.monotonicMs();
-    const made = await start(session, { ...flags, dir, credentials }, signals.abort.signal);
+    const { signal } = signals.abort;
+    const startOrContinue = async () => {
+      const former = clusterToContinue({ ...flags, dir });
+      if (former !== undefined) refuseOtherLayout(dir, former, flags);
+      const detach = flags.detach || belongsToOtherRun(former);
+      return { ...(await start(session, { ...flags, dir, ownsDir, credentials }, signal)), detach };
+    };
+    const made = await withLock(dir, systemClock, startOrContinue, signal);
     const tookMs = systemClock.monotonicMs() - startMs;
-    const stop = flags.detach ? `trib down${flags.dir === undefined ? '' : ` --dir ${dir}`}` : 'Ctrl-C';
+    const stop = made.detach ? `trib down${flags.dir === undefined ? '' : ` --dir ${dir}`}` : 'Ctrl-C';
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
     if (session.mode === 'human') session.write(await upText(summary, session));
@@ -50,7 +59,7 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
         `${JSON.stringify({ ok: true, ...localClusterData(dir, made.cluster) }, undefined, 2)}\n`,
       );
     }
-    if (flags.detach) for (const node of made.processes) node.release();
+    if (made.detach) for (const node of made.processes) node.release();
     else await runUntilSignal(session, dir, made.processes, signals);
   } catch (error) {
     // A signal during the start: the nodes are stopped already.
@@ -59,7 +68,14 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
     process.exitCode = endings[signals.ending ?? 'SIGINT'];
   } finally {
     signals.close();
+    if (ownsDir) removeIfEmpty(dir);
   }
+}
+
+/** This run then returns at once: Ctrl-C must not delete a cluster that it has not started. */
+function belongsToOtherRun(former: LocalCluster | undefined): boolean {
+  if (former === undefined || former.starting !== undefined) return false;
+  return former.kept === undefined ? former.nodes.some(isRunning) : former.nodes.every(isRunning);
 }
 
 async function start(
@@ -82,45 +98,52 @@ async function start(
       if (value.type === 'checked') topology = value.topology;
       if (value.type === 'group-checked') group = value.group;
       view?.show(value);
+      if (value.type === 'note' && value.severity === 'warning' && view === undefined)
+        session.writeError(`${value.message}\n`);
     }
   } finally {
     view?.pause();
   }
 }
 
-/** Refuses flags that differ from the settings of a kept cluster, which cannot change. */
-function refuseOtherLayout(dir: string, { insisted, ...flags }: UpFlags): void {
-  const former = keptCluster(dir);
-  const { nodes, engine, kept, masterName } = former ?? {};
-  if (nodes === undefined || kept === undefined) return;
-  const { nodeTimeoutMs, replicas = flags.replicas } = kept;
+/** Refuses flags that differ from the settings of an existing cluster, which cannot change. */
+function refuseOtherLayout(dir: string, former: LocalCluster, { insisted, ...flags }: UpFlags): void {
+  const { nodes, kept, masterName, starting } = former;
+  const { nodeTimeoutMs, replicas = flags.replicas } = kept ?? former.inMemory ?? flags;
+  // A half-made cluster lacks some of its nodes.
+  const isComplete = starting === undefined;
   const sentinels = nodes.filter(({ sentinel }) => sentinel === true).length;
   const differs = {
     sentinel: masterName === undefined,
-    sentinels: flags.sentinels !== sentinels,
-    masters: masterName !== undefined || flags.masters !== nodes.length / (replicas + 1),
+    sentinels: isComplete && flags.sentinels !== sentinels,
+    masters: masterName !== undefined || (isComplete && flags.masters !== nodes.length / (replicas + 1)),
     replicas: flags.replicas !== replicas,
-    port: flags.firstPort !== 0 && flags.firstPort !== nodes[0]?.port,
-    engine: flags.engine !== engine,
+    port: nodes.length > 0 && flags.firstPort !== 0 && flags.firstPort !== nodes[0]?.port,
+    engine: engineName(flags) !== engineName(former),
+    keep: kept === undefined,
     'node-timeout': flags.nodeTimeoutMs !== nodeTimeoutMs,
   };
   const other = Object.entries(differs).find(([name, isOther]) => isOther && insisted.has(name));
   if (other === undefined) return;
   throw new TribError('usage', `--${other[0]} differs from the setting of the cluster in ${dir}.`, {
-    hint: 'Omit the flag to restart that cluster, or choose another --dir for a new one.',
+    hint: 'Omit the flag to go on with that cluster, or choose another --dir for a new one.',
   });
 }
 
 function headline(request: UpRequest): string {
-  const former = keptCluster(request.dir);
-  if (former !== undefined)
-    return `Restarting the ${former.nodes.length} nodes (${former.engine}) in ${request.dir}`;
+  const former = clusterToContinue(request);
+  if (former !== undefined) {
+    const ended = former.nodes.filter((node) => !isRunning(node)).length;
+    const nodes = `the ${former.nodes.length} nodes (${engineName(former)}) in ${request.dir}`;
+    if (ended === 0) return `Checking ${nodes}`;
+    return `Restarting ${ended === former.nodes.length ? '' : `${ended} of `}${nodes}`;
+  }
   if (request.sentinels !== undefined) {
     const servers = request.replicas === 0 ? 'a master' : `a master, ${counted(request.replicas, 'replica')}`;
-    return `Starting ${servers} and ${counted(request.sentinels, 'Sentinel')} (${request.engine}) in ${request.dir}`;
+    return `Starting ${servers} and ${counted(request.sentinels, 'Sentinel')} (${engineName(request)}) in ${request.dir}`;
   }
   const count = request.masters * (request.replicas + 1);
-  return `Starting ${count} nodes (${request.engine}) in ${request.dir}`;
+  return `Starting ${count} nodes (${engineName(request)}) in ${request.dir}`;
 }
 
 /** Waits for a signal and reports nodes that exit meanwhile. Then stops the cluster. */

@@ -3,13 +3,14 @@ import { boolean, integer, string } from '@oclif/core/flags';
 import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
+import { engineOf } from './engine-flag.ts';
 import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
 export class Up extends BareCommand {
   static override group = { name: 'local', position: 1 } as const;
   static override summary = 'Start a local cluster.';
   static override description =
-    'Starts each node as a process on 127.0.0.1 and creates a cluster from them. The cluster is ready when all nodes agree on all 16384 slots and serve clients, and every replica is connected to its master.\n\nWithout --detach the command keeps running, and stops the cluster when you end it. Nodes hold their data in memory, and nothing is left after that unless --keep is given. With a password, every node requires it; with --tls, nodes accept only TLS.';
+    'Starts each node as a process on 127.0.0.1 and creates a cluster from them. The cluster is ready when all nodes agree on all 16384 slots and serve clients, and every replica is connected to its master.\n\nWithout --detach the command keeps running, and stops the cluster when you end it. Nodes hold their data in memory, and nothing is left after that unless --keep is given. With a password, every node requires it; with --tls, nodes accept only TLS.\n\nIf a node of the cluster in --dir was killed, the command starts it again.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --detach --port 0 --json',
@@ -40,8 +41,8 @@ export class Up extends BareCommand {
       helpValue: 'PORT',
     }),
     engine: string({
-      summary: 'Server to run.',
-      options: ['bundled', 'redis-server'],
+      summary: 'Server to run: bundled, redis-server, valkey-server, or the path of one.',
+      helpValue: 'SERVER',
       default: 'bundled',
     }),
     dir: string({
@@ -50,8 +51,11 @@ export class Up extends BareCommand {
     }),
     keep: boolean({
       summary:
-        'Keep the data in --dir as append only files. The next "trib up" with this --dir starts the same nodes again, or those that have ended.',
+        'Keep the data in --dir as append only files. The next "trib up" with this --dir starts the same nodes again.',
       dependsOn: ['dir'],
+    }),
+    'if-not-exists': boolean({
+      summary: 'Succeed if the cluster runs already, and finish one that is half made.',
     }),
     detach: boolean({ char: 'd', summary: 'Return when the cluster is ready; "trib down" stops it.' }),
     'node-timeout': milliseconds({
@@ -94,7 +98,8 @@ export class Up extends BareCommand {
       replicas: flags.replicas,
       sentinels: flags.sentinel ? (flags.sentinels ?? 3) : undefined,
       firstPort: flags.port,
-      engine: flags.engine === 'redis-server' ? 'redis-server' : 'bundled',
+      ...engineOf(flags.engine),
+      ifNotExists: flags['if-not-exists'],
       dir: flags.dir,
       nodeTimeoutMs: flags['node-timeout'],
       keep: flags.keep,

@@ -11,7 +11,7 @@ import { counted } from '../../cli/views/terminal/text.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import type { Down } from '../../local/down.ts';
-import type { LocalCluster, LocalNode } from '../../local/state.ts';
+import { engineName, type LocalCluster, type LocalNode } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
 import type { Group } from '../../sentinel/group.ts';
@@ -20,7 +20,7 @@ import type { Group } from '../../sentinel/group.ts';
 export function localClusterData(dir: string, cluster: LocalCluster): Record<string, unknown> {
   return {
     dir,
-    engine: cluster.engine,
+    engine: engineName(cluster),
     startedAtMs: cluster.startedAtMs,
     addresses: addressesOf(cluster.nodes.filter(({ sentinel }) => sentinel === undefined)),
     ...(cluster.masterName === undefined
@@ -85,7 +85,9 @@ export async function upText(summary: UpSummary, session: Session): Promise<stri
   ].join('');
 }
 
-export function downText(dir: string, { nodes, stopped, kept }: Down): string {
+export function downText(dir: string, down: Down | undefined): string {
+  if (down === undefined) return `There is no cluster in ${dir}.\n`;
+  const { nodes, stopped, kept } = down;
   const before = nodes === stopped ? '' : ` (${nodes - stopped} of ${nodes} had already exited)`;
   const left = kept
     ? `the data is kept. To restart them: trib up --dir ${dir}`

@@ -1,20 +1,33 @@
-/** Restarts a local cluster whose data was kept. Nodes that have ended continue with the files on their disk. */
+/** Continues with an existing local cluster: nodes that have ended are restarted with the files on their disk. */
+
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
-import { isRunning, stopProcesses } from '../../local/process.ts';
+import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
 import { type RunningNode, restartNodes, type Up } from '../../local/start.ts';
-import { type LocalCluster, type LocalNode, readState, savedNode, writeState } from '../../local/state.ts';
+import {
+  addressOf,
+  type LocalCluster,
+  type LocalNode,
+  readState,
+  savedNode,
+  writeState,
+} from '../../local/state.ts';
 import { testTls, tlsFilesOf } from '../../local/tls.ts';
 import type { Address, Credentials } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { openPool } from '../../runtime/open-pool.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
+import { askServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
+import { create } from '../create/run.ts';
 import { impatient, untilReady } from '../wait/run.ts';
 import type { UpOptions, UpRequest } from './run.ts';
 import { untilGroupReady } from './run-group.ts';
+import { replaceEndedMasters } from './run-successors.ts';
 
 /** Directives that make a node persist its data. */
 export const persistenceDirectives: readonly (readonly [string, string])[] = [['appendonly', 'yes']];
@@ -22,39 +35,51 @@ export const persistenceDirectives: readonly (readonly [string, string])[] = [['
 /** Long enough for an election and for loading large data sets. */
 const readyTimeoutMs = 60_000;
 
-/** Returns the cluster of a folder if its data was kept and at least one node is not running. */
-export function keptCluster(dir: string): LocalCluster | undefined {
+/** The cluster of the folder, if `trib up` goes on with it. Without --keep, it has ended with its last node. */
+export function clusterToContinue({
+  dir,
+  ifNotExists,
+}: Pick<UpRequest, 'dir' | 'ifNotExists'>): LocalCluster | undefined {
   const cluster = readState(dir);
-  return cluster?.kept !== undefined && !cluster.nodes.every(isRunning) ? cluster : undefined;
+  if (cluster === undefined || ifNotExists) return cluster;
+  const isAlive = cluster.kept !== undefined || cluster.nodes.some(isRunning);
+  return isAlive && !cluster.nodes.every(isRunning) ? cluster : undefined;
 }
 
 /**
  * Restarts the ended nodes and returns when the cluster serves clients. If it does not, stops the restarted nodes and
- * throws a TribError.
+ * throws a TribError. Returns undefined for a cluster that has never been ready and has no keys.
  */
 export async function* restartCluster(
-  { dir, ...given }: Pick<UpRequest, 'dir' | 'credentials' | 'tls'>,
+  { dir, ...given }: UpRequest,
   former: LocalCluster,
   clock: Clock,
   options: UpOptions,
-): AsyncGenerator<TribEvent, Up> {
+): AsyncGenerator<TribEvent, Up | undefined> {
+  if (former.nodes.length === 0) return undefined;
   const credentials = requireSameCredentials(dir, former, given.credentials);
   requireSameTls(dir, former, given.tls);
   const tls = former.tls && (await testTls(tlsFilesOf(dir, former.tls)));
+  const isHalfMade = former.starting !== undefined;
+  if (isHalfMade) await untilStartedOrEnded(dir, former.nodes, clock, { credentials, tls: tls?.settings });
   const running = former.nodes.filter(isRunning);
   const ended = former.nodes.filter((node) => !running.includes(node));
-  const { engine, kept } = former;
+  const { engine, program, kept } = former;
+  const { nodeTimeoutMs } = kept ?? former.inMemory ?? given;
+  const access = { ...options, credentials, tls: tls?.settings };
   const request = {
     engine,
+    program,
     dir,
-    nodeTimeoutMs: kept?.nodeTimeoutMs ?? 0,
-    directives: persistenceDirectives,
+    nodeTimeoutMs,
+    directives: kept === undefined ? [] : persistenceDirectives,
     credentials,
     tls,
   };
   let cluster = former;
   const started: RunningNode[] = [];
   const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
+    if (nodes.length === 0) return;
     const processes = await restartNodes(request, nodes, clock, (prepared) => {
       const now = new Map(prepared.map((node) => [node.port, savedNode(node)]));
       cluster = { ...cluster, nodes: cluster.nodes.map((node) => now.get(node.port) ?? node) };
@@ -62,22 +87,66 @@ export async function* restartCluster(
     });
     started.push(...processes);
   };
+  const servers = ended.filter(({ sentinel }) => sentinel !== true);
   try {
-    await restart(ended.filter(({ sentinel }) => sentinel !== true));
-    // Sentinels that start before the master serves would replace it by a replica with older data.
+    // Sentinels that start before a master with data serves would replace it by a replica with older data.
+    if (kept !== undefined) await restart(servers);
+    if (isHalfMade && !(await hasKeys(cluster, access))) return undefined;
     await restart(ended.filter(({ sentinel }) => sentinel === true));
-    if (cluster.masterName !== undefined) {
-      yield* untilGroupReady(cluster.nodes, { ...options, credentials, tls: tls?.settings });
-      return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
+    if (kept === undefined && servers.length > 0) {
+      yield* replaceEndedMasters(cluster, nodeTimeoutMs, access);
+      await restart(servers);
     }
-    const seeds = cluster.nodes.map(({ port }) => ({ host: '127.0.0.1', port }));
-    const access = { credentials, tls: tls?.settings };
-    for await (const event of untilServing(seeds, { ...options, ...access }))
-      if (event.type !== 'finished') yield event;
+    if (isHalfMade && cluster.masterName === undefined) {
+      const { replicas = given.replicas } = kept ?? former.inMemory ?? given;
+      for await (const event of create({
+        ...access,
+        nodes: cluster.nodes.map(addressOf),
+        replicas,
+        ifNotExists: true,
+      }))
+        if (event.type !== 'finished') yield event;
+    }
+    const events =
+      cluster.masterName === undefined
+        ? untilServing(cluster.nodes.map(addressOf), access)
+        : untilGroupReady(cluster.nodes, access);
+    for await (const event of events) if (event.type !== 'finished') yield event;
+    cluster = { ...cluster, starting: undefined };
+    writeState(dir, cluster);
     return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
   } catch (error) {
     await stopProcesses(started, clock);
     throw error;
+  }
+}
+
+async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Promise<boolean> {
+  const pool = openPool(options);
+  try {
+    for (const node of nodes.filter(({ sentinel }) => sentinel !== true)) {
+      const view = isRunning(node) ? await askServer(pool, addressOf(node)) : undefined;
+      if (view !== undefined && (view.keyCount > 0 || (view.loading && view.role === 'master'))) return true;
+    }
+    return false;
+  } finally {
+    pool.close();
+  }
+}
+
+/** The nodes of a killed `trib up` may still be starting, or end because they were never told to run. */
+async function untilStartedOrEnded(
+  dir: string,
+  nodes: readonly LocalNode[],
+  clock: Clock,
+  access: NodeAccess,
+): Promise<void> {
+  for (const node of nodes.filter(({ sentinel }) => sentinel !== true)) {
+    await waitUntilReady(fromEarlierRun(node), node.port, join(dir, node.dir), clock, access).catch(
+      (error: unknown) => {
+        if (isRunning(node)) throw error;
+      },
+    );
   }
 }
 

@@ -46,6 +46,7 @@ export class Job {
 
   close(): void {
     this.#listener?.close();
+    this.#listener = undefined;
   }
 
   get isAnnounced(): boolean {

@@ -4,6 +4,7 @@ import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { Conflict } from '../conflict.ts';
 import type { JobTools } from './job.ts';
 import { describeJob } from './job-text.ts';
 import type { Answer } from './messages.ts';
@@ -27,7 +28,7 @@ export async function refuseBesideJobs(tools: JobTools, topology: Topology): Pro
 
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = formatAddress(topology.seed);
-  return new TribError('unsafe', jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
+  return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
     hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: trib pace ${seed}`,
   });
 }

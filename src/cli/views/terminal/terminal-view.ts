@@ -105,7 +105,7 @@ export class TerminalView implements View {
     if (event.outcome === 'planned') this.#print(['This was a dry run: nothing was changed.']);
     if (event.outcome === 'interrupted')
       this.#print([`${paint('yellow', signs.stopped)} Stopped after ${duration(event.tookMs)}`]);
-    if (event.outcome !== 'done') return;
+    if (event.outcome !== 'done' || event.unchanged) return;
     const changed = this.#plan === undefined || this.#plan.steps.length > 0;
     const ending = changed ? endingOf(this.#output, event, this.#plan, this.#settled) : undefined;
     if (ending !== undefined) {

@@ -1,0 +1,118 @@
+/**
+ * Lets simultaneous runs of one command go one after another, so that each plans with the result of the one before.
+ *
+ * The run whose turn it is has a named connection to a few nodes, which ends with its process. This only orders the
+ * runs. What keeps conflicting plans apart is their claim (claim.ts), also where a user may not name connections.
+ */
+import type { ClientPool } from '../client/pool.ts';
+import type { ClusterNode } from '../cluster/topology.ts';
+import type { Timer } from '../core/clock.ts';
+import { compareTexts } from '../core/compare-texts.ts';
+import type { PlanOperation } from '../plan/plan.ts';
+import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
+import { Conflict } from '../runtime/conflict.ts';
+import { defaultJoinTimeoutMs } from '../runtime/context.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import type { OperationOptions, Tools } from '../runtime/options.ts';
+import { isOccupied, pause } from '../runtime/wait-for-nodes.ts';
+
+/** More than one, so that two runs still share a node when one has failed or left. */
+const witnessCount = 3;
+const renewEveryMs = 500;
+/** The connection of a crashed host stays open for minutes. */
+const abandonedAfterSeconds = 10;
+const pauseMs = 100;
+const replyTimeoutMs = 2000;
+
+/**
+ * Waits for the other runs of the operation on these nodes, for as long as they are alive. Then runs `attempt`, which
+ * must survey the cluster itself; again if it meets another process or a loading node, up to the join timeout.
+ */
+export async function* inTurn<Result>(
+  operation: PlanOperation,
+  nodes: readonly ClusterNode[],
+  tools: Tools,
+  { dryRun, joinTimeoutMs = defaultJoinTimeoutMs }: OperationOptions,
+  attempt: () => AsyncGenerator<TribEvent, Result>,
+): AsyncGenerator<TribEvent, Result> {
+  if (dryRun === true) return yield* attempt();
+  const turn = new Turn(operation, nodes, tools);
+  try {
+    yield* turn.take();
+    const deadlineMs = tools.clock.monotonicMs() + joinTimeoutMs;
+    for (let delayMs = pauseMs; ; delayMs = Math.min(2 * delayMs, 5000)) {
+      try {
+        return yield* attempt();
+      } catch (error) {
+        const isTemporary = error instanceof Conflict || isOccupied(error);
+        if (!isTemporary || tools.clock.monotonicMs() > deadlineMs) throw error;
+        // A job that stayed announced would keep the others from their attempts.
+        tools.job.close();
+        yield { type: 'note', severity: 'note', message: `${error.message} Trying again.` };
+      }
+      await pause(tools, delayMs + tools.random.below(delayMs));
+    }
+  } finally {
+    turn.end();
+  }
+}
+
+class Turn {
+  readonly #operation: PlanOperation;
+  readonly #witnesses: readonly ClusterNode[];
+  readonly #tools: Tools;
+  readonly #pool: ClientPool;
+  #renewal: Timer | undefined;
+
+  constructor(operation: PlanOperation, nodes: readonly ClusterNode[], tools: Tools) {
+    this.#operation = operation;
+    this.#witnesses = nodes
+      .filter(({ view }) => view !== undefined)
+      .sort((a, b) => compareTexts(a.id, b.id))
+      .slice(0, witnessCount);
+    this.#tools = tools;
+    this.#pool = tools.pool.impatient();
+  }
+
+  /** Each run names itself before its last look, so of two runs at least one sees the other, and steps back. */
+  async *take(): AsyncGenerator<TribEvent, void> {
+    const { clock, random, jobId } = this.#tools;
+    const prefix = `trib-turn:${this.#operation}:`;
+    const setName = (name: string) => this.#askAll(['CLIENT', 'SETNAME', name]);
+    const findOther = async (): Promise<ListedClient | undefined> =>
+      (await this.#askAll(['CLIENT', 'LIST']))
+        .flatMap(parseClients)
+        .filter(({ name }) => name.startsWith(prefix) && name !== prefix + jobId)
+        .find(({ idleSeconds }) => idleSeconds < abandonedAfterSeconds);
+    for (let isReported = false; ; await pause(this.#tools, pauseMs + random.below(pauseMs))) {
+      const other = await findOther();
+      if (other === undefined) {
+        await setName(prefix + jobId);
+        if ((await findOther()) === undefined) break;
+        await setName('');
+      } else if (!isReported) {
+        isReported = true;
+        const message = `Waiting for another trib process (${this.#operation}, from ${other.address}).`;
+        yield { type: 'note', severity: 'note', message };
+      }
+    }
+    this.#renewal = clock.every(renewEveryMs, () => setName(prefix + jobId));
+  }
+
+  end(): void {
+    this.#renewal?.cancel();
+    this.#pool.close();
+  }
+
+  /** "" for a node that refuses or does not answer. */
+  #askAll(command: readonly string[]): Promise<string[]> {
+    return Promise.all(
+      this.#witnesses.map(({ address }) =>
+        this.#pool
+          .at(address)
+          .call(command, { timeoutMs: replyTimeoutMs })
+          .then(String, () => ''),
+      ),
+    );
+  }
+}

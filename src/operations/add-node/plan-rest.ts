@@ -1,0 +1,85 @@
+/** Plans what is left of `trib add-node --if-not-exists` for a node that may have joined already. Pure. */
+import { isSettled, withViews } from '../../cluster/merge.ts';
+import {
+  answeringNodes,
+  type ClusterNode,
+  lineIn,
+  nameOfId,
+  nameOfNode,
+  nodeById,
+  replicasOf,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
+import { refuseNewMembers } from '../../plan/obstacles.ts';
+import type { AddNodePlan } from '../../plan/plan.ts';
+import { areClones, clonesFound } from '../../plan/same-ids.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type AddNodeRequest, masterFor, type Newcomer, planJoin, refuseLibraries } from './plan.ts';
+
+/**
+ * Undefined if the node is a member as requested. Failovers swap the roles in a shard, so a node with slots or with a
+ * master keeps its role, and `masterId` names a shard by any of its nodes. Throws like `planAddNode`.
+ */
+export function planRestOfAddNode(
+  topology: Topology,
+  newcomer: Newcomer,
+  request: AddNodeRequest,
+): AddNodePlan | undefined {
+  const { node } = newcomer;
+  const twin = nodeById(topology, node.id)?.view;
+  if (twin !== undefined && node.view !== undefined && areClones(twin, node.view))
+    throw clonesFound([twin, node.view]);
+  const masterId = nodeById(topology, request.masterId ?? '')?.masterId ?? request.masterId;
+  const members = answeringNodes(topology);
+  const holders = members.filter(({ slotCount }) => slotCount > 0);
+  const isMemberFor = (others: readonly ClusterNode[]): boolean =>
+    holders.length > 0 && others.every((other) => knows(node, other) && knows(other, node));
+  const hasRole = node.slotCount > 0 || node.masterId !== undefined;
+  if (hasRole && isMemberFor(holders)) {
+    if (masterId === undefined || masterId === (node.masterId ?? node.id)) return undefined;
+    throw otherRole(topology, node, `not in the shard of ${nameOfId(topology, masterId)}`);
+  }
+  if (request.as === 'master' && isMemberFor(members)) return undefined;
+
+  // Until it has joined, its view differs from the others, which is no problem of the cluster.
+  const otherViews = viewsOf(topology).filter(({ id }) => id !== node.id);
+  const cluster = otherViews.length === 0 ? topology : withViews(topology, otherViews);
+  refuseNewMembers(cluster, 'adding a node');
+  const knowsStrangers = node.view?.lines.some(
+    (line) => isSettled(line) && line.id !== node.id && nodeById(cluster, line.id) === undefined,
+  );
+  if (hasRole || knowsStrangers === true || node.view?.keyCount !== 0) refuseUsed(node);
+  if (request.as === 'replica' && replicasOf(cluster, node.id).length > 0)
+    throw otherRole(topology, node, 'and has replicas of its own');
+  for (const other of cluster.nodes) refuseMixture([other, node]);
+  refuseLibraries(newcomer);
+  // A node that came back empty should fill the gap that it left, where its former ID is still listed.
+  const absent = new Set(
+    cluster.nodes
+      .filter(({ view, refusal }) => view === undefined && refusal === undefined)
+      .map(({ id }) => id),
+  );
+  const master = request.as === 'replica' ? masterFor(cluster, newcomer, masterId, absent) : undefined;
+  return planJoin(cluster, newcomer, request, master);
+}
+
+/** "a replica of HOST:PORT" */
+export function roleOf(topology: Topology, { masterId, slotCount }: ClusterNode): string {
+  return masterId === undefined
+    ? `a master with ${slotCount} slots`
+    : `a replica of ${nameOfId(topology, masterId)}`;
+}
+
+function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
+  return view !== undefined && lineIn(view, id) !== undefined;
+}
+
+function otherRole(topology: Topology, node: ClusterNode, difference: string): TribError {
+  const name = nameOfNode(node);
+  return new TribError('unsafe', `${name} is in the cluster as ${roleOf(topology, node)}, ${difference}.`, {
+    hint: `Nothing was changed. To accept its role, leave out --replica and --master-id. To change it, remove the node first: trib del-node ${formatAddress(topology.seed)} ${name}`,
+  });
+}

@@ -1,0 +1,113 @@
+/** Judges whether nodes that are in use form the cluster that `trib create --if-not-exists` asks for. Pure. */
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { isFailing } from '../../cluster/merge.ts';
+import { isAlone } from '../../cluster/node-state.ts';
+import { missingFor, whyBehind } from '../../cluster/readiness.ts';
+import {
+  type ClusterNode,
+  countSlots,
+  lineIn,
+  nameOfNode,
+  namesOf,
+  nodeById,
+  replicasOf,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { refuseUsed } from '../../plan/empty-node.ts';
+import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { CreateRequest } from './plan.ts';
+
+/** Throws a TribError ("unsafe") for what waiting does not cure. `cluster`: that of the `given` nodes. */
+export function refuseBroken(given: readonly ClusterNode[], cluster: Topology): void {
+  const assigned = viewsOf(cluster).map(({ lines }) => countSlots(lines.flatMap(({ slots }) => slots)));
+  if (given.every(isAlone) && !assigned.includes(SLOT_COUNT)) for (const node of given) refuseUsed(node);
+  const seed = formatAddress(cluster.seed);
+  const findings = findProblems(cluster);
+  const refusal = (message: string, ...advice: string[]): TribError =>
+    new TribError('unsafe', message, {
+      hint: ['Nothing was changed.', explain(findings), ...advice].filter((line) => line !== '').join('\n'),
+    });
+  const outside = given.filter(
+    (node) => nodeById(cluster, node.id) === undefined || (isAlone(node) && cluster.nodes.length > 1),
+  );
+  if (outside.length > 0)
+    throw refusal(
+      `The cluster of ${seed} exists, but without ${namesOf(outside)}.`,
+      ...outside.map((node) => adviceFor(node, seed)),
+    );
+  if (findings.some(({ kind }) => kind === 'master-lost-data'))
+    throw refusal(`The cluster of ${seed} exists, but a master has lost its data.`);
+}
+
+function adviceFor(node: ClusterNode, seed: string): string {
+  const name = nameOfNode(node);
+  if (isAlone(node) && node.slotCount === 0 && node.view?.keyCount === 0)
+    return `${name} is empty. Leave it out, or add it once all slots are served: trib add-node ${name} ${seed} --replica --if-not-exists`;
+  return `${name} has keys or belongs to another cluster, and trib does not merge clusters. See: trib check ${name}`;
+}
+
+/** Why the cluster cannot be used yet, a sentence each without a full stop. Slots may be moving. */
+export function whyNotReady(
+  given: readonly ClusterNode[],
+  cluster: Topology,
+  request: CreateRequest,
+): string[] {
+  const mustServe = request.serveAtOnce === true || request.waitServing;
+  return [
+    ...(mustServe ? missingFor('ok', cluster, new Map()) : []),
+    ...given.flatMap((node) => whyApart(node, given) ?? []),
+    ...given.flatMap((node) => {
+      if (!request.waitServing || node.masterId === undefined) return [];
+      const reason = whyBehind(node.view, node.masterId, undefined);
+      return reason === undefined ? [] : [`replica ${nameOfNode(node)} is not ready: ${reason}`];
+    }),
+    ...findProblems(cluster)
+      .filter(({ kind }) => kind === 'split-brain' || kind === 'two-clusters')
+      .map(({ message }) => message.replace(/\.$/, '')),
+    ...slotHolders(cluster)
+      .filter(({ refusal }) => refusal === 'loading')
+      .map((node) => `${nameOfNode(node)} is loading its data`),
+  ];
+}
+
+function whyApart(node: ClusterNode, given: readonly ClusterNode[]): string | undefined {
+  const { view } = node;
+  const name = nameOfNode(node);
+  if (view === undefined) return `${name} does not answer`;
+  for (const other of given) {
+    const line = lineIn(view, other.id);
+    if (line?.linkState !== 'connected' || isFailing(line))
+      return `${name} is not connected to ${nameOfNode(other)}`;
+    if (line.masterId !== other.masterId) return `${name} does not know the role of ${nameOfNode(other)}`;
+  }
+  const unassigned = SLOT_COUNT - countSlots(view.lines.flatMap(({ slots }) => slots));
+  return unassigned > 0 ? `${name} knows no master for ${counted(unassigned, 'slot')}` : undefined;
+}
+
+/**
+ * Warnings about a cluster that is ready. It may have been changed since its creation, so its shape is no error. Throws
+ * a TribError ("unsafe") only if replicas are wanted and it has none at all.
+ */
+export function remarksOn(cluster: Topology, { replicas }: CreateRequest): string[] {
+  const seed = formatAddress(cluster.seed);
+  if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
+    throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
+      hint: `Nothing was changed. Ask for 0 replicas, or add some: trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`,
+    });
+  const short = slotHolders(cluster).filter(({ id }) => replicasOf(cluster, id).length < replicas);
+  const silent = cluster.nodes.filter(({ view }) => view === undefined);
+  return [
+    ...(short.length === 0
+      ? []
+      : [`Masters with fewer than ${counted(replicas, 'replica')}: ${namesOf(short)}.`]),
+    ...(silent.length === 0
+      ? []
+      : [`Members that do not answer: ${namesOf(silent)}. See: trib check ${seed}`]),
+  ];
+}

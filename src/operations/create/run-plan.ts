@@ -1,0 +1,104 @@
+/** Executes the plan of a new cluster, and checks the result. */
+
+import type { ClientPool } from '../../client/pool.ts';
+import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+import type { CreatePlan } from '../../plan/plan.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { pause } from '../../runtime/wait-for-nodes.ts';
+import { askNode, survey } from '../../survey/survey.ts';
+
+/** Reply timeout of an announced address. */
+const announcedTimeoutMs = 2000;
+const lookEveryMs = 100;
+
+/** Ends with a "finished" event. */
+export async function* runCreatePlan(
+  plan: CreatePlan,
+  topology: Topology,
+  tools: Tools,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  const finished = yield* runPlan(plan, topology, tools, options);
+  if (finished.outcome !== 'done') {
+    yield finished;
+    return;
+  }
+  // Nodes may announce addresses that trib cannot reach, such as behind NAT, so use the given ones.
+  const given = nodesInPlan(plan).map(({ address }) => address);
+  const made = await survey(tools.pool, [plan.seed, ...given]);
+  if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
+    yield* untilWritable(made, tools, options);
+  const findings = findProblems(made);
+  yield { type: 'checked', topology: made, findings };
+  const unreachable = await unreachableAnnounced(tools, made);
+  if (unreachable.length > 0) yield announcedNote(unreachable);
+  yield { ...finished, ok: !hasErrors(findings) };
+}
+
+/** Announced addresses that trib cannot reach, although it reaches the nodes at the given ones. */
+async function unreachableAnnounced({ pool }: Tools, { nodes }: Topology): Promise<string[]> {
+  const answers = await Promise.all(
+    nodes.map(async ({ id, address, view }) => {
+      const line = view?.lines.find((candidate) => candidate.id === id);
+      if (line === undefined || line.ip === '') return [];
+      const announced = { host: line.ip, port: line.port };
+      if (formatAddress(announced) === formatAddress(address)) return [];
+      const isReached = await askNode(pool, announced, { timeoutMs: announcedTimeoutMs }).then(
+        (answer) => answer.id === id,
+        () => false,
+      );
+      return isReached ? [] : [formatAddress(announced)];
+    }),
+  );
+  return answers.flat();
+}
+
+function announcedNote(addresses: readonly string[]): TribEvent {
+  const message = `Clients on this machine cannot reach the addresses that the nodes announce: ${addresses.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`;
+  return { type: 'note', severity: 'warning', message };
+}
+
+/** Waits until masters with min-replicas-to-write have their replicas. Throws a TribError ("timeout"). */
+async function* untilWritable(
+  made: Topology,
+  tools: Tools,
+  { joinTimeoutMs = defaultJoinTimeoutMs }: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  for (const deadlineMs = tools.clock.monotonicMs() + joinTimeoutMs; ; await pause(tools, lookEveryMs)) {
+    const [example, ...others] = await lackingReplicas(tools.pool, made);
+    if (example === undefined) return;
+    if (tools.clock.monotonicMs() > deadlineMs)
+      throw new TribError('timeout', `The cluster was created, but ${example}.`, {
+        hint: `See: trib check ${formatAddress(made.seed)}`,
+      });
+    yield { type: 'waiting', missing: 1 + others.length, example };
+  }
+}
+
+/** A sentence without a full stop for each master that refuses writes until more of its replicas are in sync. */
+export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<string[]> {
+  const questions = [
+    ['INFO', 'replication'],
+    ['CONFIG', 'GET', 'min-replicas-to-write'],
+  ];
+  const reasons = slotHolders(topology).map(async ({ id, address, view }) => {
+    const replicas = replicasOf(topology, id).length;
+    if (view === undefined || replicas === 0) return [];
+    const [info, setting] = await pool.at(address).pipeline(questions, { repeatable: true });
+    // INFO has this field only while the limit applies.
+    const good = infoNumber(parseInfo(String(info)), 'min_slaves_good_slaves');
+    const needed = Math.min(replicas, Array.isArray(setting) ? Number(String(setting[1])) : 1);
+    return good !== undefined && good < needed
+      ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
+      : [];
+  });
+  return (await Promise.all(reasons)).flat();
+}

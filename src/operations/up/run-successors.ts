@@ -1,0 +1,97 @@
+/**
+ * Has replicas take over before killed masters are restarted without their data. A master that returned first would
+ * keep its role, and its replicas would copy its empty data set.
+ */
+
+import { ReplyError } from '../../client/command.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import {
+  allAgreeAboutSlots,
+  type ClusterNode,
+  nameOfNode,
+  replicasOf,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { withTools } from '../../engine/with-tools.ts';
+import { isRunning } from '../../local/process.ts';
+import { addressOf, type LocalCluster } from '../../local/state.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { pause } from '../../runtime/wait-for-nodes.ts';
+import { askServer } from '../../survey/sentinels.ts';
+import { survey } from '../../survey/survey.ts';
+
+const lookEveryMs = 100;
+
+/** Returns when no running server replicates one that has ended. Throws a TribError. */
+export function replaceEndedMasters(
+  cluster: LocalCluster,
+  nodeTimeoutMs: number,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  const servers = cluster.nodes.filter(({ sentinel }) => sentinel !== true);
+  const running = servers.filter(isRunning).map(addressOf);
+  const hasEnded = (address: Address | undefined): boolean =>
+    servers.some((node) => node.port === address?.port && !isRunning(node));
+  return withTools(options, async function* (tools) {
+    if (running.length === 0) {
+      yield lossWarning('all servers');
+      return;
+    }
+    const deadlineMs = tools.clock.monotonicMs() + nodeTimeoutMs + defaultJoinTimeoutMs;
+    for (; ; await pause(tools, lookEveryMs)) {
+      // Sentinels promote a replica themselves.
+      const topology = cluster.masterName === undefined ? await survey(tools.pool, running) : undefined;
+      const masters =
+        topology === undefined ? [] : slotHolders(topology).filter(({ address }) => hasEnded(address));
+      const views = await Promise.all(running.map((address) => askServer(tools.pool, address)));
+      const followed =
+        masters.find(({ id }) =>
+          topology?.nodes.some((node) => node.masterId === id && !hasEnded(node.address)),
+        )?.address ?? views.map(({ master }) => master).find(hasEnded);
+      if (followed === undefined) {
+        for (const master of masters) yield lossWarning(nameOfNode(master));
+        return;
+      }
+      const example = `no replica has taken over from ${formatAddress(followed)}`;
+      if (tools.clock.monotonicMs() > deadlineMs)
+        throw new TribError('timeout', `No server was restarted: ${example}, which would return empty.`, {
+          hint: 'To see why, use trib status.',
+        });
+      yield { type: 'waiting', missing: 1, example };
+      if (topology !== undefined) yield* promoteOne(topology, masters, tools);
+    }
+  });
+}
+
+/** No vote is needed, and there may be no majority for one: the process of the master is known to have ended. */
+async function* promoteOne(
+  topology: Topology,
+  masters: readonly ClusterNode[],
+  { pool }: Tools,
+): AsyncGenerator<TribEvent, void> {
+  // Wait until the last promotion has propagated, so that no shard gets two.
+  if (!allAgreeAboutSlots(viewsOf(topology))) return;
+  const offsetOf = ({ view }: ClusterNode): number => view?.replication.offset ?? 0;
+  for (const master of masters) {
+    const [best] = replicasOf(topology, master.id)
+      .filter(isUp)
+      .sort((a, b) => offsetOf(b) - offsetOf(a));
+    if (best === undefined) continue;
+    // It refuses if it has just been elected.
+    const [reply] = await pool.at(best.address).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
+    const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
+    if (!(reply instanceof ReplyError)) yield { type: 'note', severity: 'note', message };
+    return;
+  }
+}
+
+function lossWarning(name: string): TribEvent {
+  const message = `The keys of ${name} were in memory only, and no running replica has them. To keep data, use --keep.`;
+  return { type: 'note', severity: 'warning', message };
+}
