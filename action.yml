@@ -11,7 +11,7 @@ inputs:
     description: 'Port of the first node; the others follow. 0: use free ports.'
     default: '7000'
   engine:
-    description: bundled or redis-server, which must be installed.
+    description: bundled, or redis-server, valkey-server or the path of one, which must be installed.
     default: bundled
 outputs:
   addresses:

@@ -45,6 +45,8 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ],
   ['docs/administration.md', awayFrom, needsHosts],
   ['docs/commands.md', awayFrom, needsHosts],
+  ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.test.ts runs its command'],
+  ['docs/ci.md', 'yaml 4', 'is for Kubernetes; test/e2e/clusters/start-up.test.ts runs its command'],
   ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.test.ts'],
   ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.test.ts'],
 ];

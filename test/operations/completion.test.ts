@@ -47,9 +47,9 @@ describe('completion in bash', needs('bash'), () => {
   });
 
   it('offers the values of a flag or an argument', async () => {
-    expect(await offered("trib up --engine ''")).toEqual(['bundled', 'redis-server']);
+    expect(await offered("trib up --engine ''")).toEqual(['bundled', 'redis-server', 'valkey-server']);
     expect(await offered('trib up --engine = red')).toEqual(['redis-server']);
-    expect(await offered('trib up --engine =')).toEqual(['bundled', 'redis-server']);
+    expect(await offered('trib up --engine =')).toEqual(['bundled', 'redis-server', 'valkey-server']);
     expect(await offered('trib completion f')).toEqual(['fish']);
   });
 
@@ -62,10 +62,10 @@ describe('completion in bash', needs('bash'), () => {
 describe('completion in zsh and fish', () => {
   it('describes commands and flags', () => {
     expect(scripts.get('zsh')).toMatch(/^#compdef trib\n/);
-    expect(scripts.get('zsh')).toMatch(/'--engine=\[.+\]:value:\(bundled redis-server\)'/);
+    expect(scripts.get('zsh')).toMatch(/'--engine=\[.+\]:value:\(bundled redis-server valkey-server\)'/);
     expect(scripts.get('fish')).toMatch(/\ncomplete -c trib -n __fish_use_subcommand -a check -d '.+'\n/);
     expect(scripts.get('fish')).toMatch(
-      /__fish_seen_subcommand_from up' -l engine -d '.*' -x -a 'bundled redis-server'\n/,
+      /__fish_seen_subcommand_from up' -l engine -d '.*' -x -a 'bundled redis-server valkey-server'\n/,
     );
   });
 

@@ -103,6 +103,15 @@ describeOnRedis7('trib resume', (redis7) => {
     },
   );
 
+  it('shows only the slots that are left', async () => {
+    const file = join(dir, 'plan.json');
+    await run(...reshardWords(0, 1, 20), '--dry-run', '--plan', file);
+    await run(...reshardWords(0, 1, 15));
+    const { code, stdout } = await run('apply', file, '-y');
+    expect([code, stdout.match(/\b\d+-19\b/g)]).toEqual([0, ['15-19', '15-19']]);
+    await bringBack();
+  });
+
   it('lists several plans in a script, with their start and what is left', async () => {
     mkdirSync(join(dir, 'trib'));
     const nobody = 999_999_999;

@@ -1,3 +1,4 @@
+/** Creates a cluster from separate nodes. */
 import type { Topology } from '../../cluster/topology.ts';
 import { seededRandom } from '../../core/random.ts';
 import { probeRights } from '../../engine/preflight/probe-rights.ts';

@@ -1,3 +1,7 @@
+/**
+ * Creates a local cluster, or a master with replicas and Sentinels: its folder, its processes and the cluster itself. Saves each process as soon as it is
+ * started, so that `trib down` finds it even if this program is killed.
+ */
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
