@@ -22,6 +22,8 @@ const renewEveryMs = 500;
 /** The connection of a crashed host stays open for minutes. */
 const abandonedAfterSeconds = 10;
 const pauseMs = 100;
+/** The turns of runs that find nothing to do are shorter. */
+const reportAfterMs = 1000;
 const replyTimeoutMs = 2000;
 
 /**
@@ -84,13 +86,14 @@ class Turn {
         .flatMap(parseClients)
         .filter(({ name }) => name.startsWith(prefix) && name !== prefix + jobId)
         .find(({ idleSeconds }) => idleSeconds < abandonedAfterSeconds);
-    for (let isReported = false; ; await pause(this.#tools, pauseMs + random.below(pauseMs))) {
+    let isReported = false;
+    for (const startMs = clock.monotonicMs(); ; await pause(this.#tools, pauseMs + random.below(pauseMs))) {
       const other = await findOther();
       if (other === undefined) {
         await setName(prefix + jobId);
         if ((await findOther()) === undefined) break;
         await setName('');
-      } else if (!isReported) {
+      } else if (!isReported && clock.monotonicMs() - startMs > reportAfterMs) {
         isReported = true;
         const message = `Waiting for another trib process (${this.#operation}, from ${other.address}).`;
         yield { type: 'note', severity: 'note', message };

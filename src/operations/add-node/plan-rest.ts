@@ -14,7 +14,7 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
-import type { AddNodePlan } from '../../plan/plan.ts';
+import { type AddNodePlan, refTo } from '../../plan/plan.ts';
 import { areClones, clonesFound } from '../../plan/same-ids.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type AddNodeRequest, masterFor, type Newcomer, planJoin, refuseLibraries } from './plan.ts';
@@ -39,8 +39,13 @@ export function planRestOfAddNode(
     holders.length > 0 && others.every((other) => knows(node, other) && knows(other, node));
   const hasRole = node.slotCount > 0 || node.masterId !== undefined;
   if (hasRole && isMemberFor(holders)) {
-    if (masterId === undefined || masterId === (node.masterId ?? node.id)) return undefined;
-    throw otherRole(topology, node, `not in the shard of ${nameOfId(topology, masterId)}`);
+    if (masterId !== undefined && masterId !== (node.masterId ?? node.id))
+      throw otherRole(topology, node, `not in the shard of ${nameOfId(topology, masterId)}`);
+    if (viewsOf(topology).every((view) => (lineIn(view, node.id) ?? node).masterId === node.masterId))
+      return undefined;
+    // A run was killed before the role had propagated.
+    const plan = planJoin(topology, newcomer, request, undefined);
+    return { ...plan, steps: [{ kind: 'wait-agreement', nodes: members.map(refTo), roles: true }] };
   }
   if (request.as === 'master' && isMemberFor(members)) return undefined;
 
