@@ -7,7 +7,7 @@ import { needs } from '../../helpers/servers/engines.ts';
 
 /** Replaces counts that depend on when Ctrl-C arrived. */
 function withoutCounts(screen: string): string {
-  return screen.replace(/^(Stopped:|Unfinished:|. Moved|. Keys:).*$/gm, (line) =>
+  return screen.replace(/^(Stopped:|Unfinished:|Finish the plan:| {2}. move |. Moved|. Keys:).*$/gm, (line) =>
     line
       .replace(/\d+(?= slots| keys| left| of | sent| found)/g, 'N')
       .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
