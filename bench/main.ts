@@ -19,6 +19,7 @@ import { reshardRows } from './reshard.ts';
 import { sentinelRows } from './sentinel.ts';
 import { slowNetworkRows } from './slow-network.ts';
 import { createRow, startRows } from './start.ts';
+import { syncRows } from './sync.ts';
 import { testingRows } from './testing.ts';
 import { thousandNodeRows } from './thousand-nodes.ts';
 
@@ -33,6 +34,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   thousand: thousandNodeRows,
   slow: slowNetworkRows,
   data: dataRows,
+  sync: syncRows,
   node: nodeSpeed,
   rdb: rdbRows,
   replication: replicationRows,

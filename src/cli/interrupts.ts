@@ -3,7 +3,9 @@
  * After it, the first signal lets the operation finish the slots in progress, and a second SIGINT or SIGTERM ends the
  * process at once.
  */
+
 import { exitCodes } from '../core/errors.ts';
+import type { PlanOperation } from '../plan/plan.ts';
 import type { TribEvent } from '../runtime/events.ts';
 
 /** 129 is the usual exit code for SIGHUP, which arrives when the terminal is closed. */
@@ -26,7 +28,7 @@ export class Interrupts {
   #savesFiles = false;
   #migratesAtomically = false;
   #failsOver = false;
-  #restarts = false;
+  #operation: PlanOperation | undefined;
   #exitCode: number | undefined;
 
   constructor(options: InterruptsOptions) {
@@ -50,7 +52,7 @@ export class Interrupts {
 
   saw(event: TribEvent): void {
     if (event.type === 'step-started') this.#changing = true;
-    if (event.type === 'planned') this.#restarts = event.plan.operation === 'restart';
+    if (event.type === 'planned') this.#operation = event.plan.operation;
     if (event.type === 'failover-started') this.#failsOver = true;
     // An interrupted backup is removed, not finished.
     if (event.type === 'file-started') this.#savesFiles = true;
@@ -76,7 +78,8 @@ export class Interrupts {
   }
 
   #whatFollows(): string {
-    if (this.#restarts)
+    if (this.#operation === 'sync') return 'Stopping the sync.\nPress Ctrl-C again to exit at once.';
+    if (this.#operation === 'restart')
       return 'Finishing the node in progress.\nPress Ctrl-C again to exit at once; a command that has started keeps running.';
     if (this.#savesFiles)
       return 'Stopping and removing the unfinished backup.\nPress Ctrl-C again to exit at once and leave partial files.';
@@ -88,7 +91,9 @@ export class Interrupts {
   }
 
   #whatIsLeft(): string {
-    if (this.#restarts) return 'Stopped. A node may still be restarting.';
+    if (this.#operation === 'sync')
+      return 'Stopped. If a cutover has locked the source, --release unlocks it.';
+    if (this.#operation === 'restart') return 'Stopped. A node may still be restarting.';
     if (this.#savesFiles)
       return 'Stopped. Partial files are left; the next backup to the same folder removes them.';
     if (this.#failsOver) return 'Stopped. See the replica-priority of each replica: trib nodes shows it.';

@@ -49,7 +49,7 @@ export class PaceKeys {
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
     if (event.type === 'step-started' && pacedSteps.has(event.step.kind)) this.#start();
-    if (event.type === 'keys-moved') this.#rate.add(event.keys);
+    if (event.type === 'keys-moved' || event.type === 'keys-written') this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;
     if (event.type === 'finished') this.stop();
   }

@@ -76,10 +76,12 @@ export class RunRecord {
 
   /** Lines with the command that continues; empty if nothing is left. */
   howToGoOn(left: readonly Step[]): string[] {
+    if (this.#plan?.operation === 'sync') return ['To continue, run the same command again.'];
     return howLines('To continue', this.goOn(left), this.#session);
   }
 
   whatIsLeft(left: readonly Step[]): string {
+    if (this.#plan?.operation === 'sync') return 'The target no longer follows the source.';
     const slots = slotsLeft(left, this.#movedBefore);
     if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
     return `Stopped: ${left.length} ${left.length === 1 ? 'step' : 'steps'} left.`;
@@ -105,7 +107,8 @@ export class RunRecord {
     const plan = this.#plan;
     if (!(error instanceof TribError) || plan === undefined || !this.#began) return error;
     const { left } = this;
-    if (left.length === 0) return error;
+    // The refusals of a sync say themselves whether and how to continue.
+    if (left.length === 0 || (plan.operation === 'sync' && error.code === 'unsafe')) return error;
     const hint = [
       error.hint,
       ...this.#howToReplace(error, plan),

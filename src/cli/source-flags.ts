@@ -1,4 +1,4 @@
-/** Flags for the credentials of the server that keys are imported from. Plans do not contain them. */
+/** Flags for the credentials of the source of an import or a sync. Plans do not contain them. */
 import { boolean, string } from '@oclif/core/flags';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
 import { SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
@@ -11,12 +11,12 @@ export interface SourceFlags {
 
 export const sourceFlags = {
   'from-user': string({
-    summary: 'ACL user for the source of an import.',
+    summary: 'ACL user for the source.',
     helpGroup: 'SOURCE',
     helpValue: 'NAME',
   }),
   'from-pass': string({
-    summary: `Password for the source of an import; safer in ${SOURCE_PASSWORD}.`,
+    summary: `Password for the source; safer in ${SOURCE_PASSWORD}.`,
     helpGroup: 'SOURCE',
     helpValue: 'PASSWORD',
   }),

@@ -39,24 +39,28 @@ const valued = ['cacert', 'cacertdir', 'cert', 'key', 'sni', 'tls-ciphers', 'tls
  * Returns undefined for connections without TLS. `byUrl`: an address begins with rediss://. Throws a TribError
  * ("usage") for conflicting flags and for files that cannot be read or used.
  */
-export async function tlsOf(flags: Partial<TlsFlags>, byUrl: boolean): Promise<TlsSettings | undefined> {
+export async function tlsOf(
+  flags: Partial<TlsFlags>,
+  byUrl: boolean,
+  prefix = '--',
+): Promise<TlsSettings | undefined> {
   if (!flags.tls && !byUrl) {
     const name = [...valued, 'insecure' as const].find(
       (flag) => flags[flag] !== undefined && flags[flag] !== false,
     );
     if (name === undefined) return undefined;
-    throw new TribError('usage', `--${name} needs --tls.`);
+    throw new TribError('usage', `${prefix}${name} needs ${prefix}tls.`);
   }
   if ((flags.cert === undefined) !== (flags.key === undefined)) {
-    throw new TribError('usage', '--cert and --key must be used together.');
+    throw new TribError('usage', `${prefix}cert and ${prefix}key must be used together.`);
   }
   const { tlsSettings } = await import('../client/tls.ts');
   return tlsSettings({
-    authorities: await authoritiesOf(flags),
+    authorities: await authoritiesOf(flags, prefix),
     identity:
       flags.cert === undefined || flags.key === undefined
         ? undefined
-        : { cert: await read(flags.cert, '--cert'), key: await read(flags.key, '--key') },
+        : { cert: await read(flags.cert, `${prefix}cert`), key: await read(flags.key, `${prefix}key`) },
     serverName: flags.sni,
     verify: !flags.insecure,
     ciphers: flags['tls-ciphers'],
@@ -65,16 +69,19 @@ export async function tlsOf(flags: Partial<TlsFlags>, byUrl: boolean): Promise<T
 }
 
 /** The flags as words, for the command line that continues this run. */
-export function tlsWords(flags: Partial<TlsFlags>, byUrl: boolean): string[] {
+export function tlsWords(flags: Partial<TlsFlags>, byUrl: boolean, prefix = '--'): string[] {
   if (!flags.tls && !byUrl) return [];
   const values = valued.flatMap((name) => {
     const value = flags[name];
-    return value === undefined ? [] : [`--${name}`, value];
+    return value === undefined ? [] : [prefix + name, value];
   });
-  return ['--tls', ...(flags.insecure ? ['--insecure'] : []), ...values];
+  return [`${prefix}tls`, ...(flags.insecure ? [`${prefix}insecure`] : []), ...values];
 }
 
-async function authoritiesOf({ cacert, cacertdir, insecure }: Partial<TlsFlags>): Promise<Buffer[]> {
+async function authoritiesOf(
+  { cacert, cacertdir, insecure }: Partial<TlsFlags>,
+  prefix: string,
+): Promise<Buffer[]> {
   if (cacert === undefined && cacertdir === undefined) {
     if (insecure) return [];
     const { systemAuthorities } = await import('./system-authorities.ts');
@@ -83,7 +90,7 @@ async function authoritiesOf({ cacert, cacertdir, insecure }: Partial<TlsFlags>)
   const { holdsCertificate } = await import('../client/tls.ts');
   const authorities: Buffer[] = [];
   if (cacert !== undefined) {
-    const text = await read(cacert, '--cacert');
+    const text = await read(cacert, `${prefix}cacert`);
     if (!holdsCertificate(text)) throw new TribError('usage', `${cacert} contains no PEM certificate.`);
     authorities.push(text);
   }

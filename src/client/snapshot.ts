@@ -3,25 +3,17 @@
  * stream.
  * Source: Redis replication.c syncCommand, redis-cli.c getRDB.
  */
-import type { Socket } from 'node:net';
-import type { Clock } from '../core/clock.ts';
-import { messageOf, TribError } from '../core/errors.ts';
+
+import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import {
   announcedReplicaVersion,
   isAccessDenied,
   vectorSetCapability,
 } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, encodeCommands } from './command.ts';
+import type { Command } from './command.ts';
 import type { NodeClient } from './node-client.ts';
-
-export interface SnapshotOptions {
-  readonly clock: Clock;
-  /** Give up after this time without data. A node that is preparing its snapshot sends a newline every second. */
-  readonly silenceMs: number;
-  /** Aborts the transfer, which then throws. */
-  readonly signal?: AbortSignal;
-}
+import { type ReaderOptions, SocketReader } from './socket-reader.ts';
 
 export interface Snapshot {
   /** Size of the file. Undefined if the node streams it and does not know the size in advance. */
@@ -33,7 +25,6 @@ export interface Snapshot {
 }
 
 const MARK_BYTES = 40;
-const maxHeaderBytes = 4096;
 
 /**
  * Request only the RDB file, not the writes after it, and allow an end mark in place of a size. Valkey 9 needs the
@@ -47,7 +38,7 @@ const preparations: readonly Command[] = [
 ];
 
 /** Takes over the connection of `client`. Resolves when the transfer begins. Throws a TribError. */
-export async function readSnapshot(client: NodeClient, options: SnapshotOptions): Promise<Snapshot> {
+export async function readSnapshot(client: NodeClient, options: ReaderOptions): Promise<Snapshot> {
   const connection = await client.connect();
   for (const command of preparations) await connection.send([command], options.silenceMs);
   const reader = new SocketReader(client.address, connection.detach(), options);
@@ -108,78 +99,5 @@ async function* untilMark(reader: SocketReader, mark: string): AsyncGenerator<Bu
     }
   } finally {
     reader.close();
-  }
-}
-
-/** Reads from a socket on demand. The socket does not read ahead, so the node has to wait. */
-class SocketReader {
-  readonly #address: Address;
-  readonly #socket: Socket;
-  readonly #options: SnapshotOptions;
-  readonly #pieces: AsyncIterator<Buffer>;
-  readonly #onAbort = (): void => {
-    this.#socket.destroy(new Error('the operator ended it'));
-  };
-  #left: Buffer = Buffer.alloc(0);
-
-  constructor(address: Address, socket: Socket, options: SnapshotOptions) {
-    this.#address = address;
-    this.#socket = socket;
-    this.#options = options;
-    this.#pieces = socket[Symbol.asyncIterator]();
-    // The iterator reports errors. This listener only prevents a crash when it no longer listens.
-    socket.on('error', () => {});
-    options.signal?.addEventListener('abort', this.#onAbort);
-    if (options.signal?.aborted === true) this.#onAbort();
-  }
-
-  send(command: Command): void {
-    this.#socket.write(encodeCommands([command]));
-  }
-
-  /** Returns the next line that is not empty. A node that is preparing its snapshot sends empty ones. */
-  async line(): Promise<string> {
-    for (let bytes = await this.next(); ; bytes = Buffer.concat([bytes, await this.next()])) {
-      let start = 0;
-      while (bytes[start] === 10) start++;
-      const end = bytes.indexOf(10, start);
-      if (end >= 0) {
-        this.#left = bytes.subarray(end + 1);
-        return bytes.latin1Slice(start, end);
-      }
-      bytes = bytes.subarray(start);
-      if (bytes.length > maxHeaderBytes) throw this.#lost('it did not reply with a snapshot');
-    }
-  }
-
-  /** Returns at least one byte. Throws a ConnectionLost. */
-  async next(): Promise<Buffer> {
-    const left = this.#left;
-    if (left.length > 0) {
-      this.#left = Buffer.alloc(0);
-      return left;
-    }
-    const { silenceMs, clock } = this.#options;
-    const timer = clock.after(silenceMs, () =>
-      this.#socket.destroy(new Error(`no data for ${silenceMs} ms`)),
-    );
-    try {
-      const { value, done } = await this.#pieces.next();
-      if (done === true) throw this.#lost('the node closed it before the snapshot was complete');
-      return value;
-    } catch (error) {
-      throw error instanceof TribError ? error : this.#lost(messageOf(error));
-    } finally {
-      timer.cancel();
-    }
-  }
-
-  close(): void {
-    this.#options.signal?.removeEventListener('abort', this.#onAbort);
-    this.#socket.destroy();
-  }
-
-  #lost(reason: string): ConnectionLost {
-    return new ConnectionLost(`The connection to ${formatAddress(this.#address)} was lost: ${reason}.`);
   }
 }

@@ -8,6 +8,7 @@ import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { Finding } from './health.ts';
 import type { Remedy } from './remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, type Topology } from './topology.ts';
+import { isLocked } from './write-lock.ts';
 
 /** Settings that decide it, beside those that all nodes should share. */
 export const writeSettings = ['save', 'stop-writes-on-bgsave-error', 'min-replicas-to-write'] as const;
@@ -71,7 +72,17 @@ export function writeRefusalsOf(
   const wanted = Number(settings.get('min-replicas-to-write') ?? 0);
   // The field is missing if the limit is not in force.
   const good = infoNumber(info, 'min_slaves_good_slaves') ?? wanted;
-  if (good < wanted) {
+  if (isLocked(settings)) {
+    found.push({
+      code: 'NOREPLICAS',
+      reason: 'the cutover of trib sync has locked it (NOREPLICAS)',
+      remedy: {
+        action: 'inspect',
+        text: 'Its data has moved to another cluster. Release it only if no application writes to it by mistake',
+        command: `trib sync --from ${seed} --release`,
+      },
+    });
+  } else if (good < wanted) {
     found.push({
       code: 'NOREPLICAS',
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,

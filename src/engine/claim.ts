@@ -53,7 +53,11 @@ export class Claim {
 
   /** Lets other runs find this one until `release`. */
   async announce(): Promise<void> {
-    const command = ['CLIENT', 'SETNAME', `trib:${this.#plan.operation}:${this.#tools.jobId}`];
+    const command = [
+      'CLIENT',
+      'SETNAME',
+      `${familyOf(this.#plan)}:${this.#plan.operation}:${this.#tools.jobId}`,
+    ];
     const setNames = (): Promise<unknown> => Promise.all(this.#nodes.map((node) => this.#ask(node, command)));
     this.#renewal = this.#tools.clock.every(renewEveryMs, setNames);
     await Promise.all([setNames(), this.#tools.job.announce(this.#topology)]);
@@ -105,7 +109,8 @@ export class Claim {
   async #claimsOn(node: ClusterNode): Promise<Rival[]> {
     const list = await this.#ask(node, ['CLIENT', 'LIST']);
     return parseClients(String(list)).flatMap(({ id, name, address }) => {
-      const [, operation, jobId] = /^trib:([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
+      const [, family, operation, jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
+      if (family !== familyOf(this.#plan)) return [];
       if (jobId === this.#tools.jobId) this.#isListed = true;
       if (jobId === undefined || jobId === this.#tools.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfNode(node)}.`;
@@ -123,9 +128,14 @@ export class Claim {
   }
 }
 
+/** Only runs of one family conflict. A sync follows every change of its target but another sync of the same keys. */
+function familyOf({ steps: [step] }: Plan): string {
+  return step?.kind === 'sync-keys' ? `trib-sync-${Buffer.from(step.match ?? '').toString('hex')}` : 'trib';
+}
+
 /** IDs of the nodes whose slots or membership a step changes. Failovers conflict with nothing: plans follow them. */
 function changedBy(step: Step, topology: Topology): string[] {
-  if ('slots' in step)
+  if ('slots' in step || step.kind === 'sync-keys')
     return kindOf(step)
       .needs(step, topology)
       .map(({ id }) => id);

@@ -229,6 +229,8 @@ const runners: {
   'load-functions': loadFunctions,
   'restore-files': restoreFiles,
   'import-keys': importKeys,
+  // Loaded on demand, since every other plan would pay for it at its start.
+  'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
 };
 
 function runStep<S extends Exclude<Step, PairedStep>>(step: S, context: StepContext): Promise<Outcome> {

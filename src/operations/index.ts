@@ -28,6 +28,8 @@ export { Resume as resume } from './resume/command.ts';
 export { SetTimeout as 'set-timeout' } from './set-timeout/command.ts';
 export { Slots as slots } from './slots/command.ts';
 export { Status as status } from './status/command.ts';
+export { Sync as sync } from './sync/command.ts';
 export { Up as up } from './up/command.ts';
+export { Verify as verify } from './verify/command.ts';
 export { Wait as wait } from './wait/command.ts';
 export { Watch as watch } from './watch/command.ts';

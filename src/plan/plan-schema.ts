@@ -1,4 +1,5 @@
 /** Describes a plan file, with defaults for the fields that older versions did not write. */
+
 import * as v from 'valibot';
 import { integer } from '../core/schema.ts';
 import { isSlot } from '../protocol/slots/slot-set.ts';
@@ -14,6 +15,7 @@ import {
 } from './plan.ts';
 import { failoverWays } from './steps/failover.ts';
 import type { Step, StepOf } from './steps/kinds.ts';
+import { syncEnds } from './steps/sync-keys.ts';
 
 /** A schema for every field, the optional ones too: parsing drops a field that has none. */
 type Entries<T> = { [Field in Exclude<keyof T, 'kind'>]: v.GenericSchema<unknown, T[Field]> };
@@ -114,6 +116,21 @@ function stepSchema(): v.GenericSchema<unknown, Step> {
     'roll-back': { source: node, target: node, slots, bystanderId: v.optional(text) },
     'set-config-epoch': { node, epoch: integer() },
     'set-node-timeout': { node, timeoutMs: integer() },
+    'sync-keys': {
+      source: v.pipe(v.array(address), v.nonEmpty('is empty')),
+      fromMaster: v.optional(text),
+      sourceMasters: v.array(address),
+      masters: nodes,
+      keys: integer(),
+      match: v.optional(text),
+      onlyDb0: flag,
+      functions: flag,
+      replaceTarget: flag,
+      readsStream: flag,
+      until: v.picklist(syncEnds),
+      cutoverTimeoutMs: integer(1),
+      stateDir: v.optional(text),
+    },
     'take-over': { node, master: node },
     'take-slots': { node, slots, target: v.optional(node) },
     'wait-agreement': { nodes, roles: flag },

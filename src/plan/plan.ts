@@ -96,6 +96,7 @@ export const planOperations = [
   'fix',
   'restore',
   'import',
+  'sync',
   'topology',
 ] as const;
 

@@ -1,4 +1,5 @@
-/** Defines what trib reports as data: the preflight and the account of a plan, and differences from a topology file. */
+/** Defines what trib reports as data: the preflight and the account of a plan, the state of a sync, and differences. */
+import type { ValueDifference } from '../protocol/rdb/difference.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 
 export interface Preflight {
@@ -63,4 +64,50 @@ export interface Comparison {
   readonly differences: readonly Difference[];
   /** Weak points of the layout itself: a sentence each. */
   readonly notes: readonly string[];
+}
+
+export interface SyncProgress {
+  /** "comparing": the names of the keys on both sides. */
+  readonly phase: 'copying' | 'comparing' | 'following' | 'cutover';
+  /** Keys in this run; one that changes counts each time. */
+  readonly written: number;
+  readonly deleted: number;
+  /** Keys of the first copy; null if unknown, and afterwards. */
+  readonly total: number | null;
+  /** Changed keys that wait for the next round. */
+  readonly waiting: number;
+  /** Keys that the target cannot hold. */
+  readonly refused: number;
+  /** The target has all writes that are older; null during a full copy. */
+  readonly lagMs: number | null;
+}
+
+export interface SyncResult {
+  readonly written: number;
+  readonly deleted: number;
+  /** True if it continued an earlier run. */
+  readonly isContinued: boolean;
+  readonly cutover: {
+    /** From the pause of the source until the target was complete; null if an earlier run did the cutover. */
+    readonly stoppedMs: number | null;
+    /** The command line that releases the source, if the sync was started from one. */
+    readonly release?: string;
+  } | null;
+}
+
+export interface DataDifference {
+  /** Of a library, or of a key: escaped, and followed by its database unless that is 0. */
+  readonly name: string;
+  readonly kind: 'missing' | 'extra' | 'ttl' | ValueDifference | `library-${'missing' | 'extra' | 'code'}`;
+}
+
+/** Each list has at most 10,000 entries. */
+export interface Verification {
+  /** Keys that were compared. SCAN may return a key twice. */
+  readonly keys: number;
+  readonly differenceCount: number;
+  readonly differences: readonly DataDifference[];
+  /** Keys that kept changing on both sides, and were never seen equal. */
+  readonly changingCount: number;
+  readonly changing: readonly string[];
 }

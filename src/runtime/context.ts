@@ -1,6 +1,7 @@
 /** Defines what every step needs during execution, and how steps wait. */
 
 import type { ClientPool } from '../client/pool.ts';
+import type { TlsSettings } from '../client/tls.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import type { MoveOptions, Step } from '../plan/plan.ts';
 import type { Shard } from '../plan/shards.ts';
@@ -27,9 +28,14 @@ export interface StepContext {
   readonly restarts?: Restarts | undefined;
   /** Credentials for the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;
+  readonly sourceTls?: TlsSettings | false | undefined;
+  readonly allowDataLoss?: boolean | undefined;
   /** How long nodes may take to know each other, to agree and to serve clients. */
   readonly joinTimeoutMs: number;
 }
+
+/** For work that is not part of a plan. */
+export type Access = Omit<StepContext, 'moveOptions'>;
 
 /** What a step needs in order to continue after a failover. */
 export interface Failovers {

@@ -9,7 +9,14 @@ import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import type { Account, Comparison, Preflight } from '../plan/reports.ts';
+import type {
+  Account,
+  Comparison,
+  Preflight,
+  SyncProgress,
+  SyncResult,
+  Verification,
+} from '../plan/reports.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import type { Group } from '../sentinel/group.ts';
@@ -185,6 +192,14 @@ export type TribEvent =
       readonly expired: number;
       readonly differing: readonly string[];
     }
+  /** The state of a sync, four times a second. */
+  | ({ readonly type: 'sync-progress' } & SyncProgress)
+  /** The target of a sync has caught up. */
+  | ({ readonly type: 'synced' } & SyncResult)
+  /** The source of a cutover accepts writes; `nodes` of it refused them before. */
+  | { readonly type: 'source-released'; readonly nodes: number }
+  /** The data of a cluster was compared with its source. */
+  | ({ readonly type: 'verified' } & Verification)
   /** The folder contains a complete backup. */
   | { readonly type: 'backup-made'; readonly dir: string; readonly manifest: BackupManifest }
   /** The cluster as a topology file describes it. */
@@ -200,7 +215,16 @@ export type TribEvent =
 /** The last event of an operation that did not throw. */
 export interface Finished {
   readonly type: 'finished';
-  readonly operation: Plan['operation'] | 'check' | 'call' | 'diff' | 'export' | 'locate' | 'wait' | 'backup';
+  readonly operation:
+    | Plan['operation']
+    | 'check'
+    | 'call'
+    | 'diff'
+    | 'export'
+    | 'locate'
+    | 'wait'
+    | 'backup'
+    | 'verify';
   /** "planned": only a plan was requested. "declined": the operator did not approve it. */
   readonly outcome: 'done' | 'planned' | 'declined' | 'interrupted';
   /** True if the operation succeeded and found no problem. */

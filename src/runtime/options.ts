@@ -8,7 +8,7 @@ import type { Clock } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
 import type { Plan, SafetyOptions } from '../plan/plan.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';
-import { defaultJoinTimeoutMs, type StepContext } from './context.ts';
+import { type Access, defaultJoinTimeoutMs, type StepContext } from './context.ts';
 import type { Job } from './jobs/job.ts';
 import type { Pace } from './pace.ts';
 import type { RestartMeans } from './restarts.ts';
@@ -17,6 +17,8 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly credentials?: Credentials | undefined;
   /** Credentials of the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;
+  /** For the source of a sync or a comparison. False: without TLS. Default: as `tls`. */
+  readonly sourceTls?: TlsSettings | false | undefined;
   /** Undefined: connect without TLS. */
   readonly tls?: TlsSettings | undefined;
   readonly client?: Partial<ClientOptions>;
@@ -59,19 +61,13 @@ export interface Tools {
   readonly signal: AbortSignal;
 }
 
-export function stepContext(
-  { pool, clock, pace, signal }: Tools,
-  options: OperationOptions,
-  plan: Plan,
-): Omit<StepContext, 'emit'> {
+export function accessOf({ pool, clock, signal }: Tools, options: OperationOptions): Omit<Access, 'emit'> {
+  const { sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs = defaultJoinTimeoutMs } = options;
+  return { pool, clock, signal, sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs };
+}
+
+export function stepContext(tools: Tools, options: OperationOptions, plan: Plan): Omit<StepContext, 'emit'> {
+  const { pace } = tools;
   pace.start(plan.options);
-  return {
-    pool,
-    clock,
-    signal,
-    moveOptions: plan.options,
-    sourceCredentials: options.sourceCredentials,
-    pace,
-    joinTimeoutMs: options.joinTimeoutMs ?? defaultJoinTimeoutMs,
-  };
+  return { ...accessOf(tools, options), moveOptions: plan.options, pace };
 }

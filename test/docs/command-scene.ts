@@ -120,6 +120,15 @@ export const commandScene: Scene = {
     },
     'trib status': { before: [localCluster] },
     'trib status --dir ./cluster --json': { before: [`${localCluster} --dir ./cluster`] },
+    'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379': { ...withMasters, until: /Following/ },
+    'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379 --cutover': withMasters,
+    'trib verify 127.0.0.1:7000 --from 127.0.0.1:6379': {
+      fresh: masters,
+      before: [createCluster(masters), 'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379 --once --yes'],
+    },
+    'trib verify 127.0.0.1:7000 --from backups/today': {
+      before: ['rm -r backups/today', 'trib backup 127.0.0.1:7000 backups/today'],
+    },
     'trib up': { before: ['trib down', 'trib down --dir ./cluster'], until: /Ctrl-C/ },
     'trib up --masters 5 --replicas 2 --port 30001': { before: ['trib down'], until: /Ctrl-C/ },
     'trib up --engine redis-server --dir ./cluster': { until: /Ctrl-C/ },

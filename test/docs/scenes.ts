@@ -139,6 +139,19 @@ export const scenes: Readonly<Record<string, Scene>> = {
     },
   },
 
+  'docs/migrating.md': {
+    steps: {
+      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379 --dry-run': {
+        before: [
+          createCluster(threeRemote),
+          createCluster(addresses('10.0.1.', 3, 6379)),
+          'redis-cli -c -u redis://10.0.0.1:6379 set name trib',
+        ],
+      },
+      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379': { until: /Following/ },
+    },
+  },
+
   'docs/from-redis-cli.md': {
     steps: {
       'trib -a "$PASSWORD" --cluster reshard 10.0.0.1:7000 --cluster-from all --cluster-to $ID --cluster-slots 100 --cluster-yes':

@@ -90,6 +90,15 @@ export class JsonView implements View {
       case 'node-restarted':
         this.#restarted.push({ id: event.id, ...event.node, server: event.server, keys: event.keys });
         break;
+      case 'synced':
+      case 'verified': {
+        const { type: _, ...result } = event;
+        Object.assign(this.#document, result);
+        break;
+      }
+      case 'source-released':
+        this.#document['released'] = event.nodes;
+        break;
       case 'note':
         this.#notes.push({ severity: event.severity, message: event.message });
         break;

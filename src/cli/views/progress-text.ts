@@ -1,5 +1,7 @@
 /** Sums the progress of parts that run in parallel, such as files or nodes. */
+
 import { byteCount } from '../../core/byte-count.ts';
+import type { SyncProgress } from '../../plan/reports.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
 type Progress = Extract<TribEvent, { type: 'progress' }>;
@@ -32,4 +34,22 @@ export class ProgressText {
   get remainingBytes(): number {
     return [...this.#parts.values()].reduce((sum, { remainingBytes = 0 }) => sum + remainingBytes, 0);
   }
+}
+
+const phases = {
+  copying: 'Copying',
+  comparing: 'Comparing key names',
+  following: 'Following',
+  cutover: 'Cutting over',
+};
+
+/** The parts of a line, the most important first. */
+export function syncText({ phase, written, deleted, total, refused, lagMs }: SyncProgress): string[] {
+  return [
+    phases[phase],
+    ...(lagMs === null ? [] : [`lag ${(lagMs / 1000).toFixed(1)} s`]),
+    ...(refused === 0 ? [] : [`${refused} keys refused`]),
+    `${written}${total === null || written > total ? '' : ` of ${total}`} keys copied`,
+    ...(deleted === 0 ? [] : [`${deleted} deleted`]),
+  ];
 }

@@ -63,10 +63,15 @@ function judgeFunctions({ source, target }: ServerFlow): Objection[] {
 export const usersRule: Rule = {
   name: 'users',
   holds: 'The targets have the ACL users of the sources.',
-  judge: ({ flows }) => forEach(flows.filter(hasSource), judgeUsers),
+  // One master speaks for the source of a sync, or each pair of masters would get a warning.
+  judge: ({ flows }) =>
+    forEach(
+      flows.filter(hasSource).filter(({ way, source }) => way !== 'sync' || source === flows[0]?.source),
+      judgeUsers,
+    ),
 };
 
-function judgeUsers({ source, target, way }: ServerFlow): Objection[] {
+function judgeUsers({ source, target }: ServerFlow): Objection[] {
   if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
   if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
@@ -74,7 +79,7 @@ function judgeUsers({ source, target, way }: ServerFlow): Objection[] {
   const messages = [
     ...(missing.length > 0 ? [`${target.name} lacks the ${nameUsers(missing)} of ${source.name}.`] : []),
     // Another system is expected to have other passwords.
-    ...(different.length > 0 && way !== 'import'
+    ...(different.length > 0 && source.id !== ''
       ? [`${source.name} and ${target.name} have different rules for the ${nameUsers(different)}.`]
       : []),
   ];

@@ -37,7 +37,15 @@ export interface Server {
  * How a node comes to hold keys. "migrate" and "atomic": with their slots. "replicate": it becomes a replica.
  * "take-over": it becomes a replica, then the master. "promote": it is a replica and becomes the master.
  */
-export type Way = 'migrate' | 'atomic' | 'import' | 'restore' | 'replicate' | 'take-over' | 'promote';
+export type Way =
+  | 'migrate'
+  | 'atomic'
+  | 'import'
+  | 'restore'
+  | 'sync'
+  | 'replicate'
+  | 'take-over'
+  | 'promote';
 
 /** Keys that one step gives to one node. */
 export interface Route {
@@ -107,7 +115,7 @@ export interface Rule {
 
 /** True if the target is a master that the step writes keys to. */
 export function isWritten({ way }: Route): boolean {
-  return way === 'migrate' || way === 'atomic' || way === 'import' || way === 'restore';
+  return way === 'migrate' || way === 'atomic' || way === 'import' || way === 'restore' || way === 'sync';
 }
 
 /** Applies a judgement to each item; undefined if there is none. */

@@ -1,9 +1,11 @@
 /** Collects the facts about a plan from its servers and files. Changes nothing. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { askServer } from './ask-server.ts';
@@ -34,7 +36,7 @@ export class Inspector {
   /** Throws a TribError if a server that answered the survey no longer does. */
   async inspect(plan: Plan, topology: Topology): Promise<Facts> {
     const { pool } = this.#tools;
-    const sources = poolOfSource(pool, this.#options.sourceCredentials);
+    const sources = poolOfSource(pool, this.#options.sourceCredentials, this.#options.sourceTls);
     const connect: Connect = ({ id, address }, purpose) => (id === '' ? sources : pool).at(address, purpose);
     // The survey of the cluster does not include them.
     const joining = plan.steps.flatMap((step) =>
@@ -96,8 +98,8 @@ function askRoutes(
 ): Promise<Route[]> {
   const servers = new Map<string, Promise<Server>>();
   const ask = (end: End): Promise<Server> => {
-    const server = servers.get(end.id) ?? askServer(connect(end), end.id);
-    servers.set(end.id, server);
+    const server = servers.get(nameOf(end)) ?? askServer(connect(end), end.id);
+    servers.set(nameOf(end), server);
     return server;
   };
   return Promise.all(
@@ -114,8 +116,12 @@ function askRoutes(
 async function askDenials(needs: readonly Need[], connect: Connect): Promise<Denial[]> {
   const byNode = new Map<string, Required<Need>>();
   for (const { node, commands, keys = [] } of needs) {
-    const other = byNode.get(node.id) ?? { commands: [], keys: [] };
-    byNode.set(node.id, { node, commands: [...other.commands, ...commands], keys: [...other.keys, ...keys] });
+    const other = byNode.get(nameOf(node)) ?? { commands: [], keys: [] };
+    byNode.set(nameOf(node), {
+      node,
+      commands: [...other.commands, ...commands],
+      keys: [...other.keys, ...keys],
+    });
   }
   const denials = await Promise.all(
     [...byNode.values()].map(({ node, commands, keys }) =>
@@ -123,4 +129,8 @@ async function askDenials(needs: readonly Need[], connect: Connect): Promise<Den
     ),
   );
   return denials.flat();
+}
+
+function nameOf({ id, address }: End): string {
+  return id || formatAddress(address);
 }

@@ -11,8 +11,10 @@ export const largeKeysRule: Rule = {
   holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
   judge: ({ flows }) =>
     forEach(
-      // An atomic migration sends a large collection in parts.
-      flows.filter((flow) => isWritten(flow) && flow.way !== 'atomic' && flow.keys > 0),
+      // An atomic migration and a sync send a large collection in parts.
+      flows.filter(
+        (flow) => isWritten(flow) && flow.way !== 'atomic' && flow.way !== 'sync' && flow.keys > 0,
+      ),
       (flow) => [...unknownLimits(flow), ...oversized(flow).slice(0, maxKeysNamed)],
     ),
 };

@@ -1,8 +1,9 @@
 /** Estimates the memory that the keys of a step take on their targets, and finds very large keys. Only reads. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
-import type { ImportKeys, RestoreFiles, Step } from '../../plan/plan.ts';
+import type { RestoreFiles, Step } from '../../plan/plan.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -11,6 +12,7 @@ import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
 import { readItems } from '../../transfer/backup/verify.ts';
+import { Scope as KeyScope } from '../../transfer/live/scope.ts';
 import type { LargeKey, Load, Route, Server } from './facts.ts';
 import { tableBytesOfKey } from './key-overhead.ts';
 
@@ -43,6 +45,7 @@ export function effortFor(routes: readonly Route[], all: readonly Route[], isDry
     const { step, source, target } = route;
     const limit = maxPayloadBytes(target.settings);
     if (step.kind === 'restore-files') return step.files.some(({ bytes }) => bytes > limit);
+    if (step.kind === 'sync-keys') return false;
     // A sample would hardly contain it.
     return source !== undefined && dataOf(route) > limit && infoKeyCount(source.info) <= measuredKeys.full;
   };
@@ -57,7 +60,11 @@ export async function measure(step: Step, routes: readonly Route[], scope: Scope
   if (step.kind === 'restore-files') return measureFiles(step, routes, scope);
   const { way, source, target } = routes[0] as Route;
   if (source === undefined || way === 'promote') return [noLoad];
-  if (step.kind === 'import-keys') return measureImport(step, source, routes, scope);
+  if (step.kind === 'sync-keys') return measureSync(new KeyScope(step), routes, scope);
+  if (step.kind === 'import-keys') {
+    const wanted = { hasDatabase: (db: number) => databasesOfStep(step).includes(db), hasKey: () => true };
+    return measureImport(wanted, source, routes, scope);
+  }
   if (!('slots' in step)) {
     // A synchronization replaces the data of the target.
     const bytes = memoryOf(source.info).dataBytes - memoryOf(target.info).dataBytes;
@@ -76,22 +83,39 @@ function budgetOf({ effort, steps }: Scope): number {
   return Math.max(measuredKeys.rough, Math.ceil(measuredKeys[effort] / steps));
 }
 
+/** The routes are in the order of their sources. */
+async function measureSync(wanted: KeyScope, routes: readonly Route[], scope: Scope): Promise<Load[]> {
+  const sources = [...new Set(routes.flatMap(({ source }) => source ?? []))];
+  const shared = { ...scope, steps: sources.length };
+  const loads = sources.map((source) =>
+    measureImport(
+      wanted,
+      source,
+      routes.filter((route) => route.source === source),
+      shared,
+    ),
+  );
+  return (await Promise.all(loads)).flat();
+}
+
 async function measureImport(
-  step: ImportKeys,
+  wanted: Pick<KeyScope, 'hasDatabase' | 'hasKey'>,
   source: Server,
   routes: readonly Route[],
   scope: Scope,
 ): Promise<Load[]> {
   const samples = await Promise.all(
     infoDatabases(source.info)
-      .filter(({ database }) => databasesOfStep(step).includes(database))
+      .filter(({ database }) => wanted.hasDatabase(database))
       .map((counted) => sampleDatabase(scope.connect(source), counted, budgetOf(scope))),
   );
   const owners = slotOwners(scope.topology);
   return Promise.all(
     routes.map(({ target }) => {
       const own = samples.map(({ database, keys, count }) => {
-        const owned = keys.filter((key) => owners[keySlot(key.latin1Slice())]?.id === target.id);
+        const owned = keys.filter(
+          (key) => wanted.hasKey(key.latin1Slice()) && owners[keySlot(key.latin1Slice())]?.id === target.id,
+        );
         return {
           database,
           keys: owned,

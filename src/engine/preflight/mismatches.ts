@@ -30,14 +30,14 @@ type Pair = Route & { readonly source: Server };
 const coreTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'stream', 'array']);
 const scanCount = 1000;
 
-/** Files are checked key by key when a restore is planned (transfer/backup/holdable.ts). Throws a TribError. */
+/** A restore and a sync convert values, and check key by key. Throws a TribError. */
 export async function findMismatches(
   route: Route,
   topology: Topology,
   connect: Connect,
 ): Promise<Mismatch[]> {
   const { source, target, step, way } = route;
-  if (source === undefined || way === 'promote') return [];
+  if (source === undefined || way === 'promote' || way === 'sync') return [];
   const pair = { ...route, source };
   const ofFormat = await compareFormats(pair, connect);
   if (ofFormat.some(({ kind }) => kind === 'format')) return ofFormat;

@@ -22,15 +22,17 @@ const argumentCounts: Readonly<Record<string, number>> = {
   'cluster|getslotmigrations': 0,
   'cluster|bumpepoch': 0,
   'config|set': 2,
+  'client|unpause': 0,
   dbsize: 0,
   exec: 0,
 };
 /** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */
-const queued = ['multi', 'cluster|bumpepoch'];
+const queued = ['multi', 'cluster|bumpepoch', 'client|unpause', 'unlink'];
 
 function probeOf(command: string, key: string | Buffer = invalid): Command {
   if (command === 'migrate') return ['MIGRATE', invalid, 0, key, invalid, invalid];
   if (command.startsWith('restore')) return [command, key, invalid, invalid];
+  if (['exists', 'dump', 'unlink'].includes(command)) return [command, key];
   return [...command.split('|'), ...Array(argumentCounts[command] ?? 1).fill(invalid)];
 }
 
@@ -77,7 +79,10 @@ async function reasonsOf(
   const [begun] = await send([['MULTI']]);
   for (const command of commands.filter((each) => queued.includes(each))) {
     if (command === 'multi') reasons.set(command, reasonIn(begun));
-    else if (String(begun) === 'OK') reasons.set(command, reasonIn((await send([probeOf(command)]))[0]));
+    else if (String(begun) === 'OK') {
+      const why = reasonIn((await send([probeOf(command)]))[0]);
+      reasons.set(command, why === 'key' ? 'pattern' : why);
+    }
   }
   return reasons;
 }

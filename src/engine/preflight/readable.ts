@@ -20,7 +20,9 @@ export const readableRule: Rule = {
   holds: 'The nodes can read the data that they receive.',
   judge: (facts) =>
     forEach(
-      facts.flows.filter((flow): flow is Pair => flow.source !== undefined && flow.way !== 'promote'),
+      facts.flows.filter(
+        (flow): flow is Pair => flow.source !== undefined && flow.way !== 'promote' && flow.way !== 'sync',
+      ),
       (flow) => (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
     ),
 };
@@ -103,7 +105,7 @@ function unreadableSnapshot({ source, target }: Pair, { plan, topology }: Facts)
     outcome: 'refused',
     message: `${replica} cannot be a replica of ${master}: it cannot read all data of that version.`,
     remedy:
-      'Use a server of the same or a newer version as the replica. To change to an older server or between Redis and Valkey, use trib backup and trib restore.',
+      'Use a server of the same or a newer version as the replica. To change to an older server or between Redis and Valkey, copy the data to a new cluster with trib sync.',
   };
 }
 

@@ -111,6 +111,19 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
         : on(source, countKeys, 'cluster|migrateslots', 'cluster|getslotmigrations');
     case 'import':
       return [...on(source, 'scan', 'migrate'), ...on(target, 'select', 'restore')];
+    case 'sync': {
+      const locks = step.kind === 'sync-keys' && step.until === 'cutover';
+      return [
+        ...on(
+          source,
+          'scan',
+          'exists',
+          'dump',
+          ...(locks ? ['config|get', 'config|set', 'client|pause', 'client|unpause'] : []),
+        ),
+        ...on(target, 'scan', 'exists', 'restore', 'unlink'),
+      ];
+    }
     case 'restore':
       return on(target, 'restore');
     default:

@@ -41,6 +41,10 @@ export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
         return slotHolders(topology).flatMap((node) =>
           route('import', { id: '', address: step.source }, node),
         );
+      case 'sync-keys':
+        return step.sourceMasters.flatMap((address) =>
+          slotHolders(topology).flatMap((node) => route('sync', { id: '', address }, node)),
+        );
       case 'restore-files':
         return slotHolders(topology).flatMap((node) => route('restore', undefined, node));
       case 'take-over':

@@ -1,7 +1,7 @@
 /** Counts the keys of a plan on its servers after it has ended. Only reads, and never fails: null means unknown. */
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import type { Topology } from '../../cluster/topology.ts';
+import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -49,6 +49,7 @@ export class Recount {
   }
 
   count(flows: readonly Flow[], tally: Tally): Promise<Counts> {
+    if (this.#facts.plan.operation === 'sync') return this.#countCluster(tally);
     const moves = flows.filter(({ step }) => 'slots' in step);
     return moves.length > 0 ? this.#countSlots(moves, tally) : this.#countNodes(flows, tally);
   }
@@ -85,6 +86,18 @@ export class Recount {
     if (slots.length === 0) return [];
     const master = server && (await this.#masterOf(server));
     return master === undefined ? null : countKeys(this.pool.at(master), slots).catch(() => null);
+  }
+
+  /** A sync overwrites and deletes keys, and its target may have other masters by now. */
+  async #countCluster({ sentKeys }: Tally): Promise<Counts> {
+    const infos = await Promise.all(
+      slotHolders(await this.topology()).map(({ address }) => this.infoAt(address)),
+    );
+    const found =
+      infos.length === 0
+        ? null
+        : sumOf(infos.map((info) => (info === undefined ? null : infoKeyCount(info))));
+    return { sent: sentKeys, found, leftOnSource: null, shortfall: 0 };
   }
 
   /** Imported keys are in all slots, among others, so only the growth of the masters shows them. */

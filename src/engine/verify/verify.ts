@@ -37,7 +37,8 @@ export async function* verify(
     const { shortfall, ...counts } = await recount.count(flows, tally);
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = evictions.reduce((sum, { keys }) => sum + keys, 0);
-    const failures = await findFailures(flows, guards, recount);
+    // A sync copies again what a failed target has lost.
+    const failures = facts.plan.operation === 'sync' ? [] : await findFailures(flows, guards, recount);
     const batches = failures.flatMap((failure) => failure.batches);
     const missing =
       batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);

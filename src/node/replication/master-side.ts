@@ -81,9 +81,9 @@ export class MasterSide {
     return this.#count((peer) => peer.ackOffset >= offset);
   }
 
-  /** True if all replicas that receive the stream have it up to `offset`. */
+  /** True if all replicas have the stream up to `offset`. As in Valkey, only those that sent their version count. */
   everyAcknowledged(offset: number): boolean {
-    return this.countAcknowledged(offset) === this.#count(() => true);
+    return this.#count((peer) => peer.valkeyMajor !== undefined && peer.ackOffset < offset) === 0;
   }
 
   /** The cluster id of a replica that has the stream up to `offset`. */

@@ -23,6 +23,7 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   restart: () => import('../restart/lines.ts'),
   restore: () => import('../restore/lines.ts'),
   'set-timeout': () => import('../set-timeout/lines.ts'),
+  sync: () => import('../sync/lines.ts'),
   topology: () => import('../topology/lines.ts'),
 };
 

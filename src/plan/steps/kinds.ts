@@ -26,6 +26,7 @@ import { rollBackKind } from './roll-back.ts';
 import { setConfigEpochKind } from './set-config-epoch.ts';
 import { setNodeTimeoutKind } from './set-node-timeout.ts';
 import type { NodeRef, StepKind } from './step-kind.ts';
+import { syncKeysKind } from './sync-keys.ts';
 import { waitReplicaSyncKind } from './wait-replica-sync.ts';
 import { waitAgreementKind, waitServingKind } from './waits.ts';
 
@@ -68,6 +69,7 @@ const stepKinds = {
   'load-functions': loadFunctionsKind,
   'restore-files': restoreFilesKind,
   'import-keys': importKeysKind,
+  'sync-keys': syncKeysKind,
 };
 
 type Kinds = typeof stepKinds;

@@ -21,7 +21,12 @@ export interface JobTools {
 }
 
 /** Steps that move keys, so that their pace can be changed. */
-export const pacedSteps: ReadonlySet<Step['kind']> = new Set(['move-slots', 'gather-keys', 'import-keys']);
+export const pacedSteps: ReadonlySet<Step['kind']> = new Set([
+  'move-slots',
+  'gather-keys',
+  'import-keys',
+  'sync-keys',
+]);
 
 export class Job {
   readonly #tools: JobTools;

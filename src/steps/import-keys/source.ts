@@ -1,6 +1,8 @@
 /** Connects to the external server from which keys are imported, and lists its databases. */
+
 import { ReplyError, refusal } from '../../client/command.ts';
 import { ClientPool } from '../../client/pool.ts';
+import type { TlsSettings } from '../../client/tls.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
@@ -9,8 +11,12 @@ import { findMasterNamed } from '../../sentinel/find.ts';
 import { surveySentinel } from '../../survey/sentinels.ts';
 
 /** Opens connections with the source's own credentials. The caller closes the pool. */
-export function poolOfSource(pool: ClientPool, credentials: Credentials | undefined): ClientPool {
-  return new ClientPool({ ...pool.options, credentials }, pool.clock);
+export function poolOfSource(
+  pool: ClientPool,
+  credentials: Credentials | undefined,
+  tls: TlsSettings | false | undefined = pool.options.tls,
+): ClientPool {
+  return new ClientPool({ ...pool.options, credentials, tls: tls || undefined }, pool.clock);
 }
 
 /**
@@ -44,7 +50,7 @@ export async function inspectSource(pool: ClientPool, source: Address): Promise<
   const info = parseInfo(String(reply));
   if (info.get('cluster_enabled') === '1') {
     throw new TribError('usage', '[ERR] The source node should not be a cluster node.', {
-      hint: 'To copy a cluster to another, use trib backup, then trib restore.',
+      hint: 'To copy a cluster to another, use trib sync.',
     });
   }
   return infoDatabases(info);

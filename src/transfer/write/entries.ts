@@ -42,6 +42,24 @@ export function entryFor(payloadVersion: number, entry: Entry, nowMs: number): E
   return object === entry.object ? entry : { ...entry, object };
 }
 
+/** Groups keys by their node and their database. Nodes are compared by identity. */
+export function groupByPlace<Name extends KeyName, Node>(
+  names: readonly Name[],
+  nodeOf: (name: Name) => Node,
+): [Node, Name[]][] {
+  const groups = new Map<Node, Name[][]>();
+  for (const name of names) {
+    const node = nodeOf(name);
+    const byDatabase = groups.get(node) ?? [];
+    if (byDatabase.length === 0) groups.set(node, byDatabase);
+    byDatabase[name.db] ??= [];
+    byDatabase[name.db]?.push(name);
+  }
+  return [...groups].flatMap(([node, byDatabase]) =>
+    byDatabase.flatMap((group): [Node, Name[]][] => [[node, group]]),
+  );
+}
+
 export function bytesOf({ object }: Entry): number {
   return object === undefined ? 0 : payloadBytes(object);
 }

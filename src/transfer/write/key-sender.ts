@@ -12,6 +12,7 @@ import {
   ReplyError,
   refusal,
 } from '../../client/command.ts';
+import { allEnded } from '../../core/all-ended.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { isSameObject, objectOfPayload } from '../../protocol/rdb/raw-object.ts';
@@ -24,12 +25,12 @@ import {
   isRefusedForNow,
   isUnreadablePayload,
 } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
 import { Patience } from '../migrate/patience.ts';
-import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries } from './entries.ts';
+import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries, groupByPlace } from './entries.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
@@ -79,11 +80,12 @@ export class KeySender {
     const patience = new Patience(this.#context.clock);
     for (let rounds = 0; left.length > 0; rounds++) {
       const round = new Round();
-      await Promise.all(this.#byPlace(left, round).map(([place, group]) => this.#send(place, group, round)));
+      await this.#attempt(left, round);
       if (round.again.length < left.length) patience.renew();
       left = round.again;
       if (left.length === 0 || this.#isStopped) return;
       if (round.reason === '' && rounds === 0) continue;
+      if (round.reason !== '' && this.#context.signal?.aborted === true) throw new Interrupted();
       if (patience.isOver()) throw gaveUp(patience.waitedMs, round.reason);
       if (round.node !== undefined)
         this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });
@@ -93,22 +95,13 @@ export class KeySender {
     }
   }
 
-  #byPlace(entries: readonly Entry[], round: Round): [Place, Entry[]][] {
-    const groups = new Map<Address, Entry[][]>();
-    for (const entry of entries) {
-      const owner = this.#destination.owners.of(keySlot(entry.key));
-      if (owner === undefined) {
-        round.retry(entry, `slot ${keySlot(entry.key)} has no master`);
-        continue;
-      }
-      const byDatabase = groups.get(owner) ?? [];
-      if (byDatabase.length === 0) groups.set(owner, byDatabase);
-      byDatabase[entry.db] ??= [];
-      byDatabase[entry.db]?.push(entry);
-    }
-    return [...groups].flatMap(([address, byDatabase]) =>
-      byDatabase.flatMap((group, db): [Place, Entry[]][] => [[{ address, db }, group]]),
-    );
+  async #attempt(entries: readonly Entry[], round: Round): Promise<void> {
+    const { owners } = this.#destination;
+    const sent = groupByPlace(entries, ({ key }) => owners.of(keySlot(key))).map(async ([address, group]) => {
+      if (address !== undefined) return this.#send({ address, db: group[0]?.db ?? 0 }, group, round);
+      for (const entry of group) round.retry(entry, `slot ${keySlot(entry.key)} has no master`);
+    });
+    await allEnded(sent);
   }
 
   #encode(entries: readonly Entry[], asking = false): EncodedCommands {
@@ -285,6 +278,6 @@ class Round {
 function gaveUp(waitedMs: number, reason: string): TribError {
   const waited = Math.round(waitedMs / 1000);
   return new TribError('timeout', `Keys could not be written for ${waited} s: ${reason}`, {
-    hint: 'Restored keys stay in the cluster. When trib check reports no errors, resume with trib resume.',
+    hint: 'The keys that were written stay in the cluster. Continue when trib check reports no errors.',
   });
 }

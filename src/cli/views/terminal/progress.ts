@@ -1,11 +1,12 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
 
 import { byteCount } from '../../../core/byte-count.ts';
+import type { SyncProgress } from '../../../plan/reports.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
-import { ProgressText } from '../progress-text.ts';
+import { ProgressText, syncText } from '../progress-text.ts';
 import { duration } from './text.ts';
 
 const barWidth = 20;
@@ -32,6 +33,7 @@ export class Progress {
   readonly #parts = new ProgressText();
   #samples: Sample[] = [];
   #pace: Paced | undefined;
+  #sync: SyncProgress | undefined;
 
   constructor(session: Session, nowMs: () => number) {
     this.#session = session;
@@ -61,13 +63,22 @@ export class Progress {
       case 'progress':
         this.#parts.saw(event);
         return this.#slots > 0 ? this.#moving() : this.#parting();
+      case 'sync-progress':
+        this.#sync = event;
+        return this.#syncing(event);
       case 'paced':
         this.#pace = event;
         this.#samples = [];
-        return this.#moving();
+        return this.#sync === undefined ? this.#moving() : this.#syncing(this.#sync);
       default:
         return undefined;
     }
+  }
+
+  #syncing(progress: SyncProgress): string {
+    const { written, total } = progress;
+    if (total === null || written >= total) return [...syncText(progress), ...this.#paceWords()].join(', ');
+    return this.#line(written / total, [`${short(written)}/${short(total)} keys`]);
   }
 
   #parting(): string {

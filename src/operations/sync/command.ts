@@ -1,0 +1,69 @@
+/** `trib sync`: copies a live data set to another cluster. */
+
+import { boolean, string } from '@oclif/core/flags';
+import { TribCommand } from '../../cli/base-command.ts';
+import { changeFlags, guardFlags, milliseconds, wholeNumber } from '../../cli/flags.ts';
+import { syncFlags } from '../../cli/sync-flags.ts';
+
+export class Sync extends TribCommand {
+  static override group = { name: 'data', position: 4 } as const;
+  static override summary = 'Copy a live cluster or server to a cluster, and follow its changes.';
+  static override description =
+    'Makes the target equal to the source while applications write to the source: values, times to live, stream groups, functions and deletions. Each side may be Redis or Valkey, and may fail over or be resharded meanwhile. The target is consistent only when it has caught up, and nothing else may write to its copies before the cutover.\n\nWithout --once or --cutover it runs until it is stopped. The same command continues, without a new full copy as long as the replication backlog of the source allows.\n\nA target that already has keys is refused. Keys that the target cannot hold are named, and the exit code is 5.';
+  static override usage = 'sync HOST:PORT --from HOST:PORT';
+  static override examples = [
+    '<%= config.bin %> sync 127.0.0.1:7000 --from 127.0.0.1:6379',
+    "<%= config.bin %> sync 127.0.0.1:7000 --from 127.0.0.1:6379 --match 'user:*' --once --yes",
+    '<%= config.bin %> sync 127.0.0.1:7000 --from 127.0.0.1:6379 --cutover',
+    '<%= config.bin %> sync --from 127.0.0.1:6379 --release',
+  ];
+  static override strict = false;
+  static override flags = {
+    from: string({
+      summary: 'The source: a node of a cluster, a server, or a Sentinel.',
+      helpValue: 'HOST:PORT',
+    }),
+    once: boolean({ summary: 'Exit when the target has caught up.', exclusive: ['cutover'] }),
+    cutover: boolean({
+      summary: 'Catch up, make the source refuse all writes, copy the last ones, and exit.',
+    }),
+    'cutover-timeout': milliseconds({
+      summary: 'Give up the cutover if writes have to wait longer; 10s by default.',
+      min: 1,
+      max: 3_600_000,
+    }),
+    release: boolean({
+      summary: 'Only let the source accept writes again after a cutover.',
+      exclusive: ['once', 'cutover', 'dry-run'],
+    }),
+    rate: wholeNumber({
+      summary: 'Maximum number of keys per second.',
+      helpValue: 'KEYS',
+      min: 1,
+      max: 100_000_000,
+    }),
+    'state-dir': string({
+      summary: 'Folder for the progress; by default ~/.local/state/trib/sync.',
+      helpValue: 'DIR',
+    }),
+    'replace-target': boolean({
+      summary: 'Overwrite the keys and functions of the target, and delete those that the source lacks.',
+      helpGroup: 'SAFETY',
+    }),
+    'allow-data-loss': boolean({
+      summary: 'Also delete keys that the source has lost in a restart or failover.',
+      helpGroup: 'SAFETY',
+    }),
+    ...syncFlags,
+    ...guardFlags,
+    ...changeFlags,
+  };
+
+  override async run(): Promise<void> {
+    const { flags, raw } = await this.parse(Sync);
+    const { runSync } = await import('./cli.ts');
+    await runSync(this.wordsOf(raw), flags, (endpoints, source) =>
+      this.session(flags, endpoints, { flags, source }),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+/** Output of `trib sync`. */
+
+import { SOURCE_PASSWORD } from '../../cli/environment.ts';
+import type { Session } from '../../cli/session.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { syncText } from '../../cli/views/progress-text.ts';
+import { counted } from '../../core/counted.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+
+/** A log gets a line for each phase, and then one of this many reports: one in 5 s. */
+const reportsPerLine = 20;
+
+export const output: Output = {
+  pipe: {
+    checksQuietly: true,
+    progress,
+    event: (event, session) => resultLines(event, '[OK]', session) ?? [],
+  },
+  terminal: {
+    preview: () => ({ heading: 'Sync the cluster', steps: 'if-several' }),
+    event: (event, session) => resultLines(event, session.signs.done, session),
+  },
+};
+
+function progress(): (event: TribEvent) => string {
+  let [phase, reports] = ['copying', 1];
+  return (event) => {
+    if (event.type !== 'sync-progress') return '';
+    if (event.phase !== phase) [phase, reports] = [event.phase, 0];
+    return reports++ % reportsPerLine === 0 ? `${syncText(event).join(', ')}\n` : '';
+  };
+}
+
+function resultLines(
+  event: TribEvent,
+  sign: string,
+  { paint, sourceCredentials }: Session,
+): string[] | undefined {
+  const ok = (text: string): string => `${paint('green', sign)} ${text}`;
+  if (event.type === 'source-released')
+    return [ok(event.nodes === 0 ? 'No cutover has locked the source.' : 'The source accepts writes again.')];
+  if (event.type !== 'synced') return undefined;
+  const { written, deleted, cutover } = event;
+  const counts = `${counted(written, 'key')} copied, ${deleted} deleted`;
+  if (cutover === null) return [ok(`The target has caught up: ${counts}.`)];
+  const { stoppedMs, release = 'trib sync --from HOST:PORT --release' } = cutover;
+  return [
+    ok(
+      stoppedMs === null
+        ? 'The cutover was complete already.'
+        : `The cutover is complete: ${counts}. Writes waited ${stoppedMs} ms.`,
+    ),
+    'The source refuses writes. Point your applications at the target.',
+    `To let the source accept writes again${sourceCredentials === undefined ? '' : `, set ${SOURCE_PASSWORD} and run`}:`,
+    `  ${release}`,
+  ];
+}

@@ -1,0 +1,211 @@
+/** Copies a cluster or server to another cluster while applications write to it, and releases it after a cutover. */
+import { whyNoStream } from '../../client/replication-link.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { slotHolders } from '../../cluster/topology.ts';
+import { formatDuration } from '../../core/duration.ts';
+import { TribError } from '../../core/errors.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
+import { refuseUnwritable } from '../../plan/obstacles.ts';
+import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
+import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { channel } from '../../runtime/channel.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import { accessOf, type OperationOptions, type SeededOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
+import { admit, type Start } from '../../steps/sync-keys/admit.ts';
+import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
+import { type Ends, openSource, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
+import { SourceLock } from '../../steps/sync-keys/lock.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { Scope } from '../../transfer/live/scope.ts';
+
+export interface SyncOptions extends SeededOptions, SourceAddress {
+  /** Default: "stopped", by `signal`. */
+  readonly until?: SyncKeys['until'];
+  /** A pattern as for SCAN. */
+  readonly match?: string | undefined;
+  /** Skip keys of other databases; otherwise the cluster must have these databases. */
+  readonly onlyDb0?: boolean;
+  /** Copy function libraries; default true. */
+  readonly functions?: boolean;
+  /** Overwrite and delete the keys that the target has. */
+  readonly replaceTarget?: boolean;
+  readonly keysPerSecond?: number | undefined;
+  /** How long the writes of the source may wait during a cutover. */
+  readonly cutoverTimeoutMs?: number | undefined;
+  /** Folder for the progress. Without it, another run cannot continue this one. */
+  readonly stateDir?: string | undefined;
+}
+
+export type ReleaseOptions = OperationOptions & SourceAddress;
+
+const maxClockDifferenceMs = 1000;
+
+/**
+ * Ends with a "finished" event. Throws a TribError: "unsafe" if the target has other keys or cannot hold a key, "auth"
+ * if the source denies what is needed.
+ */
+export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
+  return withTools(options, async function* (tools) {
+    const topology = yield* surveySettled(tools, options.seeds);
+    yield { type: 'checked', topology, findings: findProblems(topology) };
+    refuseUnwritable(topology, 'syncing');
+    const masters = slotHolders(topology).map(refTo);
+    const request = { ...options, target: masters.map(({ address }) => address), scope: new Scope(options) };
+    const step = yield* channel<TribEvent, SyncKeys>((emit) =>
+      withEnds(request, { ...accessOf(tools, options), emit }, async (ends) => {
+        const planned = await planStep(options, masters, ends);
+        const start = await admit(planned, ends, new Checkpoint(options.stateDir, ends).found);
+        if (start === 'continued' && planned.readsStream)
+          emit({
+            type: 'note',
+            severity: 'note',
+            message: 'Continuing an earlier sync: the keys on the target are its copies.',
+          });
+        for (const message of warningsOf(planned, ends, start))
+          emit({ type: 'note', severity: 'warning', message });
+        return planned;
+      }),
+    );
+    const plan: Plan = {
+      version: PLAN_VERSION,
+      operation: 'sync',
+      seed: topology.seed,
+      options: { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond },
+      steps: [step],
+    };
+    // The checkpoint takes the place of a saved plan.
+    yield* withResultLast(runPlan(plan, topology, tools, { ...options, savePlan: async () => undefined }));
+  });
+}
+
+/** The account can still find a loss, so the success is reported after it. */
+async function* withResultLast(
+  running: AsyncGenerator<TribEvent, Finished>,
+): AsyncGenerator<TribEvent, void> {
+  const events = (async function* () {
+    yield yield* running;
+  })();
+  let result: (TribEvent & { type: 'synced' }) | undefined;
+  try {
+    for await (const event of events) {
+      if (event.type === 'finished' && result !== undefined) yield result;
+      if (event.type === 'synced') result = event;
+      else yield event;
+    }
+  } catch (error) {
+    const message =
+      'The source refuses writes. To release it, run the command with --release instead of --cutover.';
+    if (result?.cutover) yield { type: 'note', severity: 'warning', message };
+    throw error;
+  }
+}
+
+async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends: Ends): Promise<SyncKeys> {
+  const { source, scope } = ends;
+  const { until = 'stopped', functions = true, replaceTarget = false, fromMaster, stateDir } = options;
+  await refuseDatabases(ends);
+  return {
+    kind: 'sync-keys',
+    source: options.source.map(({ host, port }) => ({ host, port })),
+    sourceMasters: source.shards.map(({ address }) => address),
+    keys: scope.countIn(source.shards),
+    readsStream: await hasStream(until, ends),
+    cutoverTimeoutMs: options.cutoverTimeoutMs ?? defaultCutoverTimeoutMs,
+    ...{
+      fromMaster,
+      masters,
+      match: scope.match,
+      onlyDb0: scope.onlyDb0,
+      functions,
+      replaceTarget,
+      until,
+      stateDir,
+    },
+  };
+}
+
+/** Throws a TribError if the source does not offer what `until` needs. */
+async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
+  const hint = 'Stop the applications that write to the source, then use --once.';
+  for (const { address, info } of source.shards) {
+    const name = formatAddress(address);
+    const { major, minor } = versionOf(info);
+    const reason = await whyNoStream(source.pool.at(address, 'probe'), info);
+    if (reason !== undefined && until === 'caught-up') return false;
+    if (reason !== undefined)
+      throw new TribError(
+        'auth',
+        `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
+        { hint },
+      );
+    if (until === 'cutover' && (major < 6 || (major === 6 && minor < 2)))
+      throw new TribError('unsafe', `${name} cannot pause its writes for a cutover: that needs Redis 6.2.`, {
+        hint,
+      });
+  }
+  return true;
+}
+
+/** With a pattern, the keys of such a database are named when they are found. */
+async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
+  const used = source.databases.filter(
+    (db) => db !== 0 && scope.hasDatabase(db) && scope.match === undefined,
+  );
+  for (const { address } of target.shards) {
+    const lacking = await lackingDatabases(target.pool.at(address), used);
+    if (lacking.length === 0) continue;
+    throw new TribError(
+      'unsafe',
+      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(address)} does not have.`,
+      {
+        hint: 'To sync only database 0, add --only-db0. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
+      },
+    );
+  }
+}
+
+function* warningsOf(step: SyncKeys, { source, target, scope }: Ends, start: Start): Generator<string> {
+  if (start === 'complete') return;
+  if (!step.readsStream)
+    yield 'The source denies PSYNC, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
+  const present = scope.countIn(target.shards);
+  if (step.replaceTarget && start === 'new' && present > 0) {
+    const which =
+      scope.match === undefined
+        ? `The ${present} keys of the target`
+        : `Keys of the target that match ${scope.match}`;
+    yield `${which} will be overwritten or deleted.`;
+  }
+  const aheadMs = target.clockAheadMs - source.clockAheadMs;
+  if (Math.abs(aheadMs) > maxClockDifferenceMs)
+    yield `The clocks differ: keys expire ${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'earlier' : 'later'} on the target.`;
+  if (step.readsStream && source.shards.some(({ info }) => info.has('min_slaves_good_slaves')))
+    yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
+}
+
+/** Lets the source of a cutover accept writes again. Ends with a "finished" event. Throws a TribError. */
+export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent, void> {
+  return withTools(options, async function* (tools) {
+    const startMs = tools.clock.monotonicMs();
+    yield* channel<TribEvent, void>(async (emit) => {
+      const source = await openSource(options, { ...accessOf(tools, options), emit });
+      const { released, failures } = await new SourceLock(source)
+        .release(false)
+        .finally(() => source.close());
+      if (failures.length === 0) return emit({ type: 'source-released', nodes: released });
+      const lines = failures.map(({ reason }) => reason);
+      throw new TribError(
+        'failed',
+        ['These nodes of the source may still refuse writes:', ...lines].join('\n  '),
+        {
+          hint: 'All others accept writes. Run the command again when these nodes allow it.',
+        },
+      );
+    });
+    yield finishedWithoutMoves('sync', true, tools.clock.monotonicMs() - startMs);
+  });
+}

@@ -1,0 +1,25 @@
+/** Runs `trib verify`. */
+
+import { existsSync } from 'node:fs';
+import { play } from '../../cli/play.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import type { Session } from '../../cli/session.ts';
+import { type SyncFlags, scopeOf, sourceOf } from '../../cli/sync-flags.ts';
+import type { Endpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
+import { verify } from './run.ts';
+
+export async function runVerify(
+  words: readonly string[],
+  flags: SyncFlags & { readonly 'max-lag'?: number | undefined },
+  openSession: (endpoints: readonly Endpoint[], source: Endpoint | undefined) => Promise<Session>,
+): Promise<void> {
+  const seeds = seedsOf(words);
+  const { from = '' } = flags;
+  const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
+  const given = isFolder ? undefined : await sourceOf(flags);
+  const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), maxLagMs: flags['max-lag'] };
+  await play(await openSession(seeds, given?.source[0]), { output }, (options) =>
+    verify({ ...options, ...request }),
+  );
+}

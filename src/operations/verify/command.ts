@@ -1,0 +1,41 @@
+/** `trib verify`: compares the data of a cluster with its source or a backup. */
+
+import { string } from '@oclif/core/flags';
+import { TribCommand } from '../../cli/base-command.ts';
+import { consentGiven, milliseconds } from '../../cli/flags.ts';
+import { syncFlags } from '../../cli/sync-flags.ts';
+
+export class Verify extends TribCommand {
+  static override group = { name: 'data', position: 5 } as const;
+  static override summary = 'Compare the data of a cluster with another cluster, a server or a backup.';
+  static override description =
+    'Compares all keys in both directions, by value and not by encoding: types, values, times to live of keys and fields, stream groups and functions. It changes nothing. If something differs, it is named and the exit code is 1.\n\nA key that differs is read again, since a sync may be about to copy it. Keys that keep changing on both sides are named in a warning.';
+  static override usage = 'verify HOST:PORT --from HOST:PORT|DIR';
+  static override examples = [
+    '<%= config.bin %> verify 127.0.0.1:7000 --from 127.0.0.1:6379',
+    "<%= config.bin %> verify 127.0.0.1:7000 --from 127.0.0.1:6379 --match 'user:*' --json",
+    '<%= config.bin %> verify 127.0.0.1:7000 --from backups/today',
+  ];
+  static override strict = false;
+  static override flags = {
+    from: string({
+      summary: 'The source: a node of a cluster, a server, a Sentinel, or the folder of a backup.',
+      helpValue: 'HOST:PORT|DIR',
+    }),
+    'max-lag': milliseconds({
+      summary: 'How long a key may differ before it is reported; 2s by default.',
+      min: 0,
+      max: 3_600_000,
+    }),
+    ...syncFlags,
+    yes: consentGiven,
+  };
+
+  override async run(): Promise<void> {
+    const { flags, raw } = await this.parse(Verify);
+    const { runVerify } = await import('./cli.ts');
+    await runVerify(this.wordsOf(raw), flags, (endpoints, source) =>
+      this.session(flags, endpoints, source && { flags, source }),
+    );
+  }
+}

@@ -1,0 +1,87 @@
+/** Compares two data sets that may be changing: a key differs only if it stays different for longer than a sync lags. */
+import { createHash } from 'node:crypto';
+import { delay } from '../../core/clock.ts';
+import type { DataDifference } from '../../plan/reports.ts';
+import type { Ends } from '../../steps/sync-keys/ends.ts';
+import { absentFrom, portionsOf, readKeys, type SizedKey, sizesOf } from '../../transfer/live/read-keys.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import type { Entry } from '../../transfer/write/entries.ts';
+import { differenceBetween, type Findings } from './run-findings.ts';
+import type { Reading } from './run-reading.ts';
+
+const maxSuspects = 20_000;
+const keysAtOnce = 1000;
+const firstPauseMs = 50;
+
+interface Suspect extends SizedKey {
+  kind: DataDifference['kind'];
+  /** For the source and the target: the last state, and whether it has changed in this period. */
+  digests: readonly string[];
+  hasChanged: readonly boolean[];
+}
+
+/** Throws a TribError. */
+export async function compareLive(
+  ends: Ends,
+  maxLagMs: number,
+  findings: Findings,
+  reading: Reading,
+): Promise<void> {
+  const { source, target } = ends;
+  const { clock } = source.pool;
+
+  /** Returns the keys that differ now. */
+  const compare = async (keys: readonly (SizedKey & Partial<Suspect>)[]): Promise<Suspect[]> => {
+    const differing: Suspect[] = [];
+    for (const portion of portionsOf(keys, keysAtOnce)) {
+      const sides = await reading.patiently(() =>
+        Promise.all([readKeys(source, portion), readKeys(target, portion)]),
+      );
+      const nowMs = Math.max(source.nowMs, target.nowMs);
+      for (const [index, key] of portion.entries()) {
+        const states = sides.map((side): Entry | undefined => side[index]) as [Entry, Entry];
+        const kind = differenceBetween(...states, nowMs);
+        if (kind === undefined) continue;
+        const digests = states.map(digestOf);
+        const hasChanged = digests.map(
+          (digest, side) => key.hasChanged?.[side] === true || digest !== (key.digests?.[side] ?? digest),
+        );
+        differing.push({ ...key, kind, digests, hasChanged });
+      }
+    }
+    return differing;
+  };
+
+  /** Watches keys for one period. Reports those that stay different, and returns those that change on both sides. */
+  const watch = async (suspects: readonly Suspect[]): Promise<Suspect[]> => {
+    let left = suspects.map((suspect): Suspect => ({ ...suspect, hasChanged: [] }));
+    // With so many differences the answer is known, and waiting would take hours.
+    let leftMs = findings.isFull ? 0 : maxLagMs;
+    for (let pauseMs = firstPauseMs; left.length > 0 && leftMs > 0; leftMs -= pauseMs, pauseMs *= 2) {
+      await delay(clock, Math.min(pauseMs, leftMs));
+      left = await compare(left);
+    }
+    const isChanging = ({ hasChanged: [from, to] }: Suspect): boolean => from === true && to === true;
+    for (const suspect of left)
+      if (!isChanging(suspect)) findings.addDifference(nameOfKey(suspect), suspect.kind);
+    return left.filter(isChanging);
+  };
+
+  const suspects: Suspect[] = [];
+  const decide = async (): Promise<void> => {
+    for (const key of await watch(await watch(suspects.splice(0)))) findings.addChanging(nameOfKey(key));
+  };
+  for (const side of [source, target]) {
+    for await (const listed of reading.keysOf(side)) {
+      const names = side === source ? listed : await reading.patiently(() => absentFrom(source, listed));
+      findings.keys += names.length;
+      suspects.push(...(await compare(await reading.patiently(() => sizesOf(side, names)))));
+      if (suspects.length >= maxSuspects) await decide();
+    }
+  }
+  await decide();
+}
+
+function digestOf({ object, expireAtMs }: Entry): string {
+  return object === undefined ? '' : createHash('sha256').update(object.body).digest('base64') + expireAtMs;
+}

@@ -1,0 +1,116 @@
+/** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
+import { pollFor } from '../../core/clock.ts';
+import { withTools } from '../../engine/with-tools.ts';
+import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { channel } from '../../runtime/channel.ts';
+import { type Access, Interrupted } from '../../runtime/context.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import { accessOf, type SeededOptions } from '../../runtime/options.ts';
+import { type Ends, openDataSet, withEnds } from '../../steps/sync-keys/ends.ts';
+import {
+  compareLibraries,
+  type LibraryDifference,
+  librariesOn,
+  merged,
+} from '../../steps/sync-keys/functions.ts';
+import { listFiles } from '../../transfer/backup/list-files.ts';
+import { verifyFile } from '../../transfer/backup/verify.ts';
+import { Scope } from '../../transfer/live/scope.ts';
+import { compareBackup } from './run-backup.ts';
+import { Findings } from './run-findings.ts';
+import { compareLive } from './run-live.ts';
+import { Reading } from './run-reading.ts';
+
+export interface VerifyOptions extends SeededOptions {
+  /** Nodes of a cluster, a server or Sentinels; or the folder of a backup. */
+  readonly source: readonly Address[] | { readonly dir: string };
+  /** Name of the master, if the Sentinels watch several. */
+  readonly fromMaster?: string | undefined;
+  /** A pattern as for SCAN. */
+  readonly match?: string | undefined;
+  readonly onlyDb0?: boolean;
+  /** Compare function libraries; default true. */
+  readonly functions?: boolean;
+  /** How long a key may differ from a live source before it is reported. */
+  readonly maxLagMs?: number | undefined;
+}
+
+const defaultMaxLagMs = 2000;
+const libraryPauseMs = 200;
+
+/** Ends with a "verified" and a "finished" event, which is not `ok` if something differs. Throws a TribError. */
+export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> {
+  return withTools(options, async function* (tools) {
+    const startMs = tools.clock.monotonicMs();
+    const { source, fromMaster, seeds } = options;
+    const findings = new Findings();
+    try {
+      yield* channel<TribEvent, void>((emit) => {
+        const access = { ...accessOf(tools, options), emit };
+        if ('dir' in source) return withBackup(source.dir, options, findings, access);
+        const request = { source, fromMaster, target: seeds, scope: new Scope(options) };
+        return withEnds(request, access, (ends) => withSource(ends, options, findings, access));
+      });
+    } catch (error) {
+      if (!(error instanceof Interrupted)) throw error;
+      yield {
+        ...finishedWithoutMoves('verify', false, tools.clock.monotonicMs() - startMs),
+        outcome: 'interrupted',
+      };
+      return;
+    }
+    const { result } = findings;
+    yield { type: 'verified', ...result };
+    yield finishedWithoutMoves('verify', result.differenceCount === 0, tools.clock.monotonicMs() - startMs);
+  });
+}
+
+async function withSource(
+  ends: Ends,
+  options: VerifyOptions,
+  findings: Findings,
+  access: Access,
+): Promise<void> {
+  const { maxLagMs = defaultMaxLagMs, functions = true } = options;
+  const reading = new Reading([ends.target, ends.source], ends.scope, access);
+  if (functions) {
+    let differences: LibraryDifference[] = [];
+    await pollFor(access.clock, { timeoutMs: maxLagMs, pauseMs: libraryPauseMs }, async () => {
+      differences = await reading.patiently(async () =>
+        compareLibraries(merged(await librariesOn(ends.source)), ends),
+      );
+      return differences.length === 0 || undefined;
+    });
+    addLibraries(differences, findings);
+  }
+  await compareLive(ends, maxLagMs, findings, reading);
+}
+
+async function withBackup(
+  dir: string,
+  options: VerifyOptions,
+  findings: Findings,
+  access: Access,
+): Promise<void> {
+  const listed = await listFiles(dir);
+  const ends = { target: await openDataSet(options.seeds, access), scope: new Scope(options) };
+  try {
+    const files: FoundFile[] = [];
+    for (const file of listed) {
+      const found = await verifyFile(file, () => {});
+      for (const message of found.warnings) access.emit({ type: 'note', severity: 'warning', message });
+      files.push(found);
+    }
+    const reading = new Reading([ends.target], ends.scope, access);
+    if (options.functions !== false)
+      addLibraries(await reading.patiently(() => compareLibraries(librariesIn(files), ends)), findings);
+    await compareBackup(files, ends, findings, reading);
+  } finally {
+    ends.target.close();
+  }
+}
+
+function addLibraries(differences: readonly LibraryDifference[], findings: Findings): void {
+  for (const { name, kind } of differences) findings.addDifference(name, `library-${kind}`);
+}

@@ -1,0 +1,47 @@
+/** Plans the step that copies a live data set to the cluster and follows its changes. */
+import { counted } from '../../core/counted.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { NodeRef, StepKind } from './step-kind.ts';
+
+export const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
+
+export const defaultCutoverTimeoutMs = 10_000;
+
+export interface SyncKeys {
+  readonly kind: 'sync-keys';
+  /** Nodes of a cluster, a server, or Sentinels. */
+  readonly source: readonly Address[];
+  /** Name of the master, if the Sentinels watch several. */
+  readonly fromMaster?: string | undefined;
+  /** The masters of both sides when the plan was made. */
+  readonly sourceMasters: readonly Address[];
+  readonly masters: readonly NodeRef[];
+  /** Number of keys on the source when the plan was made, matching or not. */
+  readonly keys: number;
+  readonly match?: string | undefined;
+  readonly onlyDb0: boolean;
+  readonly functions: boolean;
+  readonly replaceTarget: boolean;
+  /** False if the source denies PSYNC. */
+  readonly readsStream: boolean;
+  readonly until: (typeof syncEnds)[number];
+  readonly cutoverTimeoutMs: number;
+  /** Folder for the checkpoint. */
+  readonly stateDir?: string | undefined;
+}
+
+const endings: Record<SyncKeys['until'], string> = {
+  stopped: ', then follow the changes',
+  'caught-up': '',
+  cutover: ', then stop all writes on the source',
+};
+
+export const syncKeysKind: StepKind<SyncKeys> = {
+  describe: ({ source, masters, keys, match, until }) => {
+    const what = match === undefined ? counted(keys, 'key') : `the keys that match ${match}`;
+    const from = source.map(formatAddress).join(', ');
+    return `sync ${what} from ${from} to ${counted(masters.length, 'master')}${endings[until]}`;
+  },
+  needs: ({ masters }) => masters,
+  whyNot: () => [],
+};

@@ -1,0 +1,64 @@
+/** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
+import { BytesError } from '../../core/bytes.ts';
+import type { RdbStream, RdbValue } from './objects.ts';
+import { decodeObject, isSameObject, type RawObject } from './raw-object.ts';
+import { isSameValue } from './same-value.ts';
+
+export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
+
+/** Undefined if `b` is a copy of `a`. Ignores hash fields that expired before `nowMs` (Unix ms). */
+export function differenceOf(a: RawObject, b: RawObject, nowMs: number): ValueDifference | undefined {
+  if (isSameObject(a, b, nowMs)) return undefined;
+  try {
+    return differenceOfValues(decodeObject(a), decodeObject(b), nowMs);
+  } catch (error) {
+    if (error instanceof BytesError) return 'value';
+    throw error;
+  }
+}
+
+function differenceOfValues(a: RdbValue, b: RdbValue, nowMs: number): ValueDifference | undefined {
+  if (typeof a === 'string' || typeof b === 'string') return typeof a === typeof b ? 'value' : 'type';
+  if (a.type === 'hash' && b.type === 'hash') {
+    const expiries = new Map();
+    return isSameValue({ ...a, expiries }, { ...b, expiries }, nowMs) ? 'field-ttl' : 'value';
+  }
+  if (a.type !== 'stream' || b.type !== 'stream') return a.type === b.type ? 'value' : 'type';
+  const [first, second] = [withoutStatistics(withoutReads(a, b)), withoutStatistics(b)];
+  if (isSameValue(first, second, nowMs)) return undefined;
+  return isSameValue({ ...first, groups: [] }, { ...second, groups: [] }, nowMs) ? 'groups' : 'value';
+}
+
+/** Older formats lack these counters, and reads change the times without being replicated. */
+function withoutStatistics(stream: RdbStream): RdbStream {
+  const { lastId, nodes, groups } = stream;
+  return {
+    ...{ ...stream, nodes: [...nodes], firstId: lastId, maxDeletedId: lastId, entriesAdded: 0 },
+    groups: groups.map((group) => ({
+      ...group,
+      entriesRead: undefined,
+      consumers: group.consumers.map(({ name }) => ({ name, seenAtMs: 0 })),
+      pending: group.pending.map((entry) => ({ ...entry, deliveredAtMs: 0 })),
+    })),
+  };
+}
+
+/**
+ * Leaves out what a stream can have beyond any copy, since servers do not replicate it: a read that finds nothing
+ * creates its consumer, and a read of pending entries counts as a delivery.
+ */
+function withoutReads(stream: RdbStream, copy: RdbStream): RdbStream {
+  const groups = stream.groups.map((group) => {
+    const { consumers = [], pending = [] } = copy.groups.find(({ name }) => name === group.name) ?? {};
+    const names = new Set(consumers.map(({ name }) => name));
+    return {
+      ...group,
+      consumers: group.consumers.filter(({ name }) => names.has(name)),
+      pending: group.pending.map((entry, index) => ({
+        ...entry,
+        deliveryCount: Math.min(entry.deliveryCount, pending[index]?.deliveryCount ?? 0),
+      })),
+    };
+  });
+  return { ...stream, groups };
+}

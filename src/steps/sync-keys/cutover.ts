@@ -1,0 +1,102 @@
+/**
+ * Ends a sync without losing an acknowledged write: pauses the writes of the source, catches up, makes the source
+ * refuse writes, and catches up once more, since a failover or a timeout can end a pause unnoticed.
+ */
+import { within } from '../../core/clock.ts';
+import { formatDuration } from '../../core/duration.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoVolatileKeys } from '../../protocol/text/info.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { countDifference } from './audit.ts';
+import { type NodeFailure, SourceLock } from './lock.ts';
+import type { Syncer } from './syncer.ts';
+
+/** The writes are paused when a round is this short, or when more rounds do not help. */
+const shortRoundMs = 100;
+const maxRounds = 10;
+
+/**
+ * Returns how long neither side could take writes. Throws a TribError or Interrupted, after it has released the source;
+ * the caller must then stop the syncer. `audit` compares the names of all keys.
+ */
+export async function cutOver(
+  syncer: Syncer,
+  timeoutMs: number,
+  audit: () => Promise<void>,
+  { clock, emit }: StepContext,
+): Promise<number> {
+  const { source, target } = syncer.ends;
+  const lock = new SourceLock(source);
+  const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  // The cutover of other keys may have locked it.
+  const staysLocked = syncer.cutover === undefined && (await syncer.patiently(() => lock.holds()));
+  for (let rounds = 0; rounds < maxRounds; rounds++) {
+    await syncer.catchUp();
+    if (clock.monotonicMs() - syncer.syncedMs < shortRoundMs) break;
+  }
+  syncer.obstacles.refuse();
+  const startMs = clock.monotonicMs();
+  const inTime = async (work: Promise<unknown>): Promise<void> => {
+    const leftMs = startMs + timeoutMs - clock.monotonicMs();
+    if (
+      (await within(
+        clock,
+        Math.max(0, leftMs),
+        work.then(() => true),
+      )) &&
+      leftMs > 0
+    )
+      return;
+    throw new TribError('timeout', `The target did not catch up within ${formatDuration(timeoutMs)}.`, {
+      hint: 'To let the clients of the source wait longer, raise --cutover-timeout.',
+    });
+  };
+  const finish = async (): Promise<void> => {
+    await syncer.catchUp();
+    syncer.obstacles.refuse();
+    const difference = (await countDifference(syncer)) ?? 0;
+    const volatile = [...source.shards, ...target.shards].reduce(
+      (sum, { info }) => sum + infoVolatileKeys(info),
+      0,
+    );
+    if (difference > volatile) await audit();
+  };
+  let unlocked: NodeFailure[];
+  try {
+    syncer.isUrgent = true;
+    await lock.pause(timeoutMs);
+    await inTime(finish());
+    if (!staysLocked) syncer.saveCutover('begun');
+    unlocked = await lock.lock();
+    await inTime(syncer.catchUp());
+    syncer.obstacles.refuse();
+    if (!(await lock.holds()))
+      throw new TribError(
+        'failed',
+        `A master of the source still accepts writes. ${unlocked[0]?.reason ?? ''}`.trim(),
+      );
+  } catch (error) {
+    if (staysLocked) await lock.endPause();
+    else warn(await giveUp(lock, syncer));
+    throw error;
+  }
+  const stoppedMs = Math.round(clock.monotonicMs() - startMs);
+  syncer.saveCutover('done');
+  await lock.endPause();
+  for (const { node, reason } of unlocked)
+    warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
+  return stoppedMs;
+}
+
+/** Releases the source, and says so. */
+export async function giveUp(lock: SourceLock, syncer: Syncer): Promise<string> {
+  const { failures } = await lock.release(true);
+  const heading = 'There was no cutover: keep your applications on the source.';
+  if (failures.length > 0 && syncer.cutover === 'begun') {
+    const names = failures.map(({ node }) => formatAddress(node)).join(', ');
+    return `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
+  }
+  syncer.saveCutover(undefined);
+  return `${heading} It accepts writes again.`;
+}

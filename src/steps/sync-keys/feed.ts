@@ -1,0 +1,156 @@
+/**
+ * Follows the replication stream of one shard, from a replica if one keeps up. Reconnects by itself, also to the
+ * successor of its master.
+ */
+import { ConnectionLost } from '../../client/command.ts';
+import { NodeClient } from '../../client/node-client.ts';
+import { readStream } from '../../client/replication-link.ts';
+import { delay } from '../../core/clock.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import { continues, hasBacklog, type Position, positionIn, type Shard } from '../../transfer/live/shard.ts';
+import type { FeedState } from './checkpoint.ts';
+import { type Effect, effectOf, type KeyPositions, keyPositionsIn } from './effects.ts';
+
+/** A command of the stream, at the position of its end. */
+export interface Write extends Position {
+  readonly db: number;
+  readonly args: readonly string[];
+}
+
+const replicaTimeoutMs = 500;
+/** A replica that was behind or unreachable is tried again after this time. */
+const avoidMs = 10_000;
+const longestPauseMs = 200;
+
+export class Feed {
+  readonly #source: DataSet;
+  readonly #onWrite: (write: Write, effect: Effect) => void;
+  readonly #avoidedUntilMs = new Map<string, number>();
+  #link = new AbortController();
+  #commands: { readonly runId: string | undefined; readonly positions: KeyPositions } | undefined;
+  #isClosed = false;
+  /** What the checkpoint says about this feed. */
+  state: FeedState;
+  /** How far it has read. */
+  position: FeedState['copied'];
+  /** The node that it reads from at present. */
+  node: Address | undefined;
+  /** The backlog no longer has the position. */
+  isLost = false;
+  /** Why the last link ended. */
+  failure: unknown;
+
+  constructor(source: DataSet, state: FeedState, onWrite: (write: Write, effect: Effect) => void) {
+    this.#source = source;
+    this.#onWrite = onWrite;
+    this.state = state;
+    this.position = state.copied;
+    void this.#follow();
+  }
+
+  /** The shard that has every write which this feed or the target has seen. */
+  get shard(): Shard | undefined {
+    return this.#source.shards.find(
+      ({ info }) => continues(info, this.position) && continues(info, this.state.read),
+    );
+  }
+
+  /** Moves to another node if the present one is behind, has left the stream, or is a master that has a replica. */
+  review(shard: Shard, isBehind: boolean): void {
+    const { node } = this;
+    const isOnMaster = node !== undefined && sameAddress(node, shard.address);
+    if (node === undefined) return;
+    if (isBehind && !isOnMaster) this.#avoid(node);
+    const hasBetter = isOnMaster ? !isBehind && this.#replicasOf(shard).length > 0 : isBehind;
+    if (hasBetter || shard.position.id !== this.position.id) this.#link.abort();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#link.abort();
+  }
+
+  async #follow(): Promise<void> {
+    const { clock } = this.#source.pool;
+    for (let pauseMs = 1; !this.#isClosed && !this.isLost; ) {
+      this.#link = new AbortController();
+      await this.#read(this.#link.signal).catch((error: unknown) => {
+        this.failure = error;
+      });
+      pauseMs = this.node === undefined ? Math.min(pauseMs * 2, longestPauseMs) : 1;
+      this.node = undefined;
+      if (!this.#isClosed) await delay(clock, pauseMs);
+    }
+  }
+
+  async #read(signal: AbortSignal): Promise<void> {
+    const { pool } = this.#source;
+    await this.#source.look();
+    const { shard } = this;
+    if (shard === undefined) return;
+    const node = await this.#choose(shard);
+    this.isLost = node === undefined;
+    if (node === undefined) return;
+    const positions = await this.#keyPositions(shard);
+    const { id } = shard.position;
+    const client = new NodeClient(node, pool.options, pool.clock);
+    // Until it has accepted PSYNC.
+    this.#avoid(node);
+    await readStream(client, {
+      ...{ ...this.position, clock: pool.clock, signal },
+      onStart: (continued) => {
+        if (continued !== id) throw new ConnectionLost(`${formatAddress(node)} has failed over.`);
+        this.#avoidedUntilMs.delete(formatAddress(node));
+        this.position = { ...this.position, id };
+        this.node = node;
+      },
+      onCommand: (args, offset) => {
+        const effect = effectOf(args, positions);
+        const db = effect.kind === 'select' ? effect.db : this.position.db;
+        this.#onWrite({ id, offset, db, args }, effect);
+        this.position = { id, offset, db };
+      },
+    }).finally(() => client.close());
+  }
+
+  /** Asks only nodes that can continue: any other would fork for a full synchronization. */
+  async #choose(shard: Shard): Promise<Address | undefined> {
+    for (const replica of this.#replicasOf(shard)) {
+      const reply = await this.#source.pool
+        .at(replica)
+        .call(['INFO', 'replication'], { timeoutMs: replicaTimeoutMs })
+        .catch(() => '');
+      const info = parseInfo(String(reply));
+      const { id, offset } = positionIn(info);
+      const isInSync = info.get('master_link_status') === 'up' && id === shard.position.id;
+      if (isInSync && offset >= this.position.offset && this.#isInBacklog(info)) return replica;
+      this.#avoid(replica);
+    }
+    return this.#isInBacklog(shard.info) ? shard.address : undefined;
+  }
+
+  #isInBacklog(info: InfoFields): boolean {
+    const first = infoNumber(info, 'repl_backlog_first_byte_offset') ?? 0;
+    return hasBacklog(info) && continues(info, this.position) && first <= this.position.offset + 1;
+  }
+
+  async #keyPositions({ address, info }: Shard): Promise<KeyPositions> {
+    const runId = info.get('run_id');
+    if (this.#commands === undefined || this.#commands.runId !== runId) {
+      const [reply] = await this.#source.pool.at(address).pipeline([['COMMAND']]);
+      this.#commands = { runId, positions: keyPositionsIn(reply) };
+    }
+    return this.#commands.positions;
+  }
+
+  #replicasOf({ replicas }: Shard): Address[] {
+    const nowMs = this.#source.pool.clock.monotonicMs();
+    return replicas.filter((replica) => (this.#avoidedUntilMs.get(formatAddress(replica)) ?? nowMs) <= nowMs);
+  }
+
+  #avoid(node: Address): void {
+    this.#avoidedUntilMs.set(formatAddress(node), this.#source.pool.clock.monotonicMs() + avoidMs);
+  }
+}

@@ -1,0 +1,152 @@
+/** Keeps a feed on every shard of the source, and finds the slots whose changes no feed has seen. */
+import { ConnectionLost } from '../../client/command.ts';
+import { createBacklog } from '../../client/replication-link.ts';
+import { pollFor } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { infoKeyCount } from '../../protocol/text/info.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import {
+  closedSlots,
+  hasBacklog,
+  type Position,
+  type Shard,
+  slotsInDoubt,
+} from '../../transfer/live/shard.ts';
+import { UNKNOWN_DB } from './changes.ts';
+import type { FeedState } from './checkpoint.ts';
+import type { Effect } from './effects.ts';
+import { Feed, type Write } from './feed.ts';
+
+export interface FeedListener {
+  onWrite(write: Write, effect: Effect): void;
+  /** Any key in these slots may differ. `reason` is undefined for the first copy. */
+  onGap(slots: SlotSet, reason: string | undefined): void;
+}
+
+/** A replica that is further behind its master is left for the master. */
+const maxBehindMs = 300;
+const maxWaitMs = 2000;
+
+export class Feeds {
+  readonly #source: DataSet;
+  readonly #listener: FeedListener;
+  readonly #followsLosses: boolean;
+  #feeds: Feed[];
+
+  /** `followsLosses`: also follow a master that has lost most of its keys. */
+  constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener, followsLosses: boolean) {
+    this.#source = source;
+    this.#listener = listener;
+    this.#followsLosses = followsLosses;
+    this.#feeds = states.map((state) => new Feed(source, state, listener.onWrite));
+  }
+
+  get states(): FeedState[] {
+    return this.#feeds.map(({ state }) => state);
+  }
+
+  /** Resolves when the listener has all writes that happened before the call. Throws a TribError. */
+  async catchUp(): Promise<void> {
+    const { pool } = this.#source;
+    const idle = (await this.#source.look()).filter(({ info }) => !hasBacklog(info));
+    if (idle.length > 0) {
+      await Promise.all(idle.map(({ address }) => createBacklog(pool.at(address), pool.clock)));
+      await this.#source.look();
+    }
+    const startMs = pool.clock.monotonicMs();
+    let behind = this.#assign();
+    await pollFor(pool.clock, { timeoutMs: maxWaitMs, pauseMs: 1, longestPauseMs: 10 }, async () => {
+      const isLate = pool.clock.monotonicMs() - startMs > maxBehindMs;
+      for (const [feed, shard] of behind)
+        feed.review(feed.shard ?? shard, isLate && !hasReached(feed, shard));
+      behind = behind.filter(([feed, shard]) => !hasReached(feed, shard));
+      return behind.length === 0 || behind.some(([feed]) => feed.isLost || !feed.shard) || undefined;
+    });
+    const [feed, shard] = behind[0] ?? [];
+    if (feed === undefined || shard === undefined) return;
+    throw (
+      (feed.node === undefined && feed.failure) ||
+      new ConnectionLost(`The replication stream of ${formatAddress(shard.address)} is behind.`)
+    );
+  }
+
+  /** Returns a function that records: all writes that the feeds have read by now are on the target. */
+  mark(): () => void {
+    const marks = this.#feeds.map((feed) => [feed, feed.position] as const);
+    return () => {
+      for (const [feed, copied] of marks) feed.state = { ...feed.state, copied };
+    };
+  }
+
+  /**
+   * Records that the target may get values from up to this position, so that it is noticed if a failover loses them.
+   * Throws a ConnectionLost for a stream that no feed follows.
+   */
+  noteRead({ id, offset }: Position): void {
+    const feed = this.#feeds.find(({ state }) => state.read.id === id);
+    if (feed === undefined) throw new ConnectionLost('The source has a new master.');
+    if (offset > feed.state.read.offset) feed.state = { ...feed.state, read: { id, offset } };
+  }
+
+  /** The node whose stream is followed for a shard. */
+  nodeOf({ position }: Shard): Address | undefined {
+    return this.#feeds.find((feed) => feed.position.id === position.id)?.node;
+  }
+
+  close(): void {
+    for (const feed of this.#feeds) feed.close();
+  }
+
+  #assign(): (readonly [Feed, Shard])[] {
+    const { shards } = this.#source;
+    const kept = new Map(
+      this.#feeds.flatMap((feed) => (feed.shard && !feed.isLost ? [[feed.shard, feed]] : [])),
+    );
+    const ended = this.#feeds.filter((feed) => ![...kept.values()].includes(feed));
+    for (const feed of ended)
+      if (feed.shard === undefined && !this.#followsLosses) refuseEmptied(feed.state, shards);
+    if (ended.length > 0 || kept.size < shards.length) {
+      const slots = slotsInDoubt([...kept].map(([shard, { state }]) => [shard, state.slots]));
+      this.#listener.onGap(slots, this.#feeds.length === 0 ? undefined : reasonOf(ended));
+    }
+    for (const feed of ended) feed.close();
+    const pairs = shards.map((shard) => {
+      const { position, info } = shard;
+      const present = { slots: closedSlots(shard), keys: infoKeyCount(info) };
+      const first = { ...present, copied: { ...position, db: UNKNOWN_DB }, read: position };
+      const feed = kept.get(shard) ?? new Feed(this.#source, first, this.#listener.onWrite);
+      feed.state = { ...feed.state, ...present, read: { ...feed.state.read, id: position.id } };
+      return [feed, shard] as const;
+    });
+    this.#feeds = pairs.map(([feed]) => feed);
+    return pairs;
+  }
+}
+
+function hasReached({ node, position }: Feed, shard: Shard): boolean {
+  return node !== undefined && position.id === shard.position.id && position.offset >= shard.position.offset;
+}
+
+function reasonOf(ended: readonly Feed[]): string {
+  if (ended.length === 0) return 'The source has another shard';
+  const shard = ended.find(({ isLost }) => isLost)?.shard;
+  if (shard === undefined)
+    return 'No master of the source continues the replication stream that trib followed';
+  return `The backlog of ${formatAddress(shard.address)} (repl-backlog-size) no longer has the writes that trib missed`;
+}
+
+/** After a master has restarted without its data, the target may have the only copy. */
+function refuseEmptied({ slots, keys }: FeedState, shards: readonly Shard[]): void {
+  const overlaps = (a: SlotRange): boolean => slots.some((b) => a.first <= b.last && b.first <= a.last);
+  const heirs = shards.filter((shard) => shard.slots.some(overlaps));
+  const left = heirs.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
+  if (heirs.length === 0 || left * 2 >= keys) return;
+  const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
+  throw new TribError(
+    'unsafe',
+    `The source seems to have lost data: after a restart or failover, ${names} has ${left} keys instead of ${keys}.`,
+    { hint: 'The target still has these keys. To delete them there too, add --allow-data-loss.' },
+  );
+}

@@ -1,0 +1,81 @@
+/** Compares the function libraries of a source with those of each master of a target, and makes them equal. */
+import { ConnectionLost, ReplyError } from '../../client/command.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { isRefusedForNow, isUnavailable } from '../../protocol/text/server-replies.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import { librariesOf } from '../copy-functions.ts';
+import type { Ends } from './ends.ts';
+
+/** The code of each library by name. */
+export type Libraries = ReadonlyMap<string, string>;
+
+export interface LibraryDifference {
+  readonly name: string;
+  readonly node: Address;
+  readonly kind: 'missing' | 'extra' | 'code';
+}
+
+/** For each shard. Throws a TribError. */
+export function librariesOn({ shards, pool }: DataSet): Promise<Libraries[]> {
+  return Promise.all(shards.map(({ address }) => librariesOf(pool.at(address)))).catch((cause: unknown) => {
+    if (cause instanceof TribError && isUnavailable(cause.message)) throw new ConnectionLost(cause.message);
+    if (!(cause instanceof TribError) || cause.code !== 'auth') throw cause;
+    throw new TribError('auth', cause.message, {
+      hint: 'To leave functions out, add --no-functions.',
+      cause,
+    });
+  });
+}
+
+export function merged(all: readonly Libraries[]): Libraries {
+  return new Map(all.flatMap((libraries) => [...libraries]));
+}
+
+/** With a pattern, the target has other users too, so it may have further libraries. Throws a TribError. */
+export async function compareLibraries(
+  wanted: Libraries,
+  { target, scope }: Omit<Ends, 'source'>,
+): Promise<LibraryDifference[]> {
+  const { shards } = target;
+  const all = await librariesOn(target);
+  return shards.flatMap(({ address: node }, index) => {
+    const present = all[index] as Libraries;
+    const names = new Set([...(scope.match === undefined ? present.keys() : []), ...wanted.keys()]);
+    return [...names]
+      .filter((name) => wanted.get(name) !== present.get(name))
+      .map((name): LibraryDifference => {
+        if (!wanted.has(name)) return { name, node, kind: 'extra' };
+        return { name, node, kind: present.has(name) ? 'code' : 'missing' };
+      });
+  });
+}
+
+/** Returns a sentence for each library that it cannot copy. Throws a TribError. */
+export async function copyLibraries(ends: Ends): Promise<string[]> {
+  const all = await librariesOn(ends.source);
+  const wanted = merged(all);
+  const problems = new Map<string, string>();
+  for (const [name, code] of all.flatMap((libraries) => [...libraries]))
+    if (code !== wanted.get(name))
+      problems.set(name, `The function library ${name} differs between the masters of the source.`);
+  const differences = await compareLibraries(wanted, ends);
+  // A function may have moved to another library, and two libraries cannot have one name at the same time.
+  const commands = [
+    ...differences
+      .filter(({ kind }) => kind !== 'missing')
+      .map((each) => [each, 'DELETE', each.name] as const),
+    ...differences
+      .filter(({ kind }) => kind !== 'extra')
+      .map((each) => [each, 'LOAD', 'REPLACE', Buffer.from(wanted.get(each.name) ?? '', 'latin1')] as const),
+  ];
+  for (const [{ name, node }, ...args] of commands) {
+    const [reply] = await ends.target.pool.at(node).pipeline([['FUNCTION', ...args]]);
+    if (!(reply instanceof ReplyError)) continue;
+    const reason = reply.message.replace(/,? with args.*/s, '');
+    const message = `${formatAddress(node)} refused the function library ${name}: ${reason}`;
+    if (isRefusedForNow(reply.message)) throw new ConnectionLost(message);
+    problems.set(name, message);
+  }
+  return [...problems.values()];
+}

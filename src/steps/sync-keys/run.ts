@@ -1,0 +1,163 @@
+/** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
+
+import { setMaxListeners } from 'node:events';
+import { delay } from '../../core/clock.ts';
+import type { SyncProgress } from '../../plan/reports.ts';
+import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { patiently } from '../../transfer/live/patiently.ts';
+import { Scope } from '../../transfer/live/scope.ts';
+import { admit } from './admit.ts';
+import { audit, countDifference } from './audit.ts';
+import { Checkpoint } from './checkpoint.ts';
+import { cutOver, giveUp } from './cutover.ts';
+import { type Ends, withEnds } from './ends.ts';
+import { SourceLock } from './lock.ts';
+import { Syncer } from './syncer.ts';
+
+/** A key that changes all the time is copied once in a round. */
+const roundMs = 100;
+const reportEveryMs = 250;
+
+/** Throws a TribError, and Interrupted, which is how following ends. */
+export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' | 'already'> {
+  const target = step.masters.map(({ address }) => address);
+  return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
+    const checkpoint = new Checkpoint(step.stateDir, ends);
+    const start = await patiently(context, target[0] as Address, () => admit(step, ends, checkpoint.found));
+    if (start !== 'complete') return new Sync(step, ends, checkpoint, start === 'continued', context).run();
+    context.emit({ type: 'synced', written: 0, deleted: 0, isContinued: true, cutover: { stoppedMs: null } });
+    return 'already';
+  });
+}
+
+class Sync {
+  readonly #step: SyncKeys;
+  readonly #context: StepContext;
+  readonly #syncer: Syncer;
+  readonly #isContinued: boolean;
+  readonly #ended = new AbortController();
+  #written = 0;
+  #phase: SyncProgress['phase'] = 'copying';
+
+  constructor(
+    step: SyncKeys,
+    ends: Ends,
+    checkpoint: Checkpoint,
+    isContinued: boolean,
+    context: StepContext,
+  ) {
+    this.#step = step;
+    this.#isContinued = isContinued;
+    this.#context = {
+      ...context,
+      signal: AbortSignal.any([
+        this.#ended.signal,
+        ...(context.signal === undefined ? [] : [context.signal]),
+      ]),
+      joinTimeoutMs: step.until === 'stopped' ? Number.POSITIVE_INFINITY : context.joinTimeoutMs,
+      emit: (event: TribEvent) => {
+        if (event.type === 'keys-written') this.#written += event.keys;
+        context.emit(event);
+      },
+    };
+    // Each snapshot and each wait for the pace listens to it.
+    setMaxListeners(0, this.#context.signal as AbortSignal);
+    this.#syncer = new Syncer(
+      step,
+      ends,
+      checkpoint,
+      isContinued ? checkpoint.found : undefined,
+      this.#context,
+    );
+  }
+
+  async run(): Promise<'done'> {
+    const { clock, emit } = this.#context;
+    const syncer = this.#syncer;
+    const reporting = clock.every(reportEveryMs, () => this.#report());
+    try {
+      // An earlier run was killed while it locked the source, so nobody was told to switch.
+      if (syncer.cutover === 'begun')
+        emit({
+          type: 'note',
+          severity: 'warning',
+          message: await giveUp(new SourceLock(syncer.ends.source), syncer),
+        });
+      await this.#copy();
+      if (this.#step.until === 'stopped') await this.#follow();
+      syncer.obstacles.refuse();
+      const cutover = this.#step.until === 'cutover' ? { stoppedMs: await this.#cutOver() } : null;
+      emit({
+        type: 'synced',
+        written: this.#written,
+        deleted: syncer.deleted,
+        isContinued: this.#isContinued,
+        cutover,
+      });
+      return 'done';
+    } finally {
+      reporting.cancel();
+      this.#ended.abort();
+      syncer.close();
+      await syncer.saveEnd();
+    }
+  }
+
+  async #copy(): Promise<void> {
+    await this.#syncer.catchUp();
+    // The writes during the copy.
+    await this.#syncer.catchUp();
+    if (this.#step.until === 'stopped' && !this.#isContinued) return;
+    if ((await countDifference(this.#syncer)) === 0) return;
+    this.#enter('comparing');
+    await this.#audit();
+  }
+
+  async #audit(): Promise<void> {
+    const { replaceTarget, readsStream } = this.#step;
+    // A target that may evict keys is not expected to have them all.
+    if (this.#context.guards?.all.some(({ evictedKeys }) => evictedKeys > 0)) return;
+    await audit(this.#syncer, replaceTarget || !readsStream, this.#context);
+  }
+
+  async #follow(): Promise<never> {
+    const { clock } = this.#context;
+    this.#enter('following');
+    for (;;) {
+      const nextMs = clock.monotonicMs() + roundMs;
+      await this.#syncer.round();
+      if (!this.#syncer.isScanning) await delay(clock, Math.max(0, nextMs - clock.monotonicMs()));
+    }
+  }
+
+  #cutOver(): Promise<number> {
+    this.#enter('cutover');
+    return cutOver(this.#syncer, this.#step.cutoverTimeoutMs, () => this.#audit(), this.#context);
+  }
+
+  #enter(phase: SyncProgress['phase']): void {
+    this.#phase = phase;
+    this.#report();
+  }
+
+  #report(): void {
+    const { syncedMs, deleted, changes, obstacles } = this.#syncer;
+    const lagMs = Number.isFinite(syncedMs) ? Math.round(this.#context.clock.monotonicMs() - syncedMs) : null;
+    const isFirstCopy = this.#phase === 'copying' && !this.#isContinued && this.#step.match === undefined;
+    this.#context.emit({
+      type: 'sync-progress',
+      phase: lagMs === null ? 'copying' : this.#phase,
+      ...{
+        written: this.#written,
+        deleted,
+        waiting: changes.keyCount,
+        refused: obstacles.keys.length,
+        lagMs,
+      },
+      total: isFirstCopy ? this.#step.keys : null,
+    });
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Copies whole shards from snapshots, which is faster than SCAN and spares a master that has a replica. A snapshot
+ * comes from the node whose stream is followed, so every later write is still ahead in that stream.
+ */
+
+import { readSnapshot, type Snapshot } from '../../client/snapshot.ts';
+import { allEnded } from '../../core/all-ended.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { RdbError } from '../../protocol/rdb/errors.ts';
+import { rdbTypes } from '../../protocol/rdb/objects.ts';
+import { type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
+import { type Copier, maxDumpBytes } from './copier.ts';
+import type { Ends } from './ends.ts';
+import type { Feeds } from './feeds.ts';
+import type { LargeKeys } from './large-keys.ts';
+
+/** Fewer keys are not worth a fork. */
+const minKeys = 1000;
+const shardsAtOnce = 6;
+const silenceMs = 20_000;
+const streamTypes = new Set([...rdbTypes].flatMap(([type, { name }]) => (name === 'stream' ? [type] : [])));
+
+export interface Snapshotting extends Ends {
+  readonly feeds: Feeds | undefined;
+  readonly copier: Copier;
+  readonly large: LargeKeys;
+  readonly context: StepContext;
+}
+
+/** Returns the slots that are left for SCAN. Throws a TribError for failures of the target. */
+export async function copySnapshots(wanted: SlotSet, parts: Snapshotting): Promise<SlotSet> {
+  const { source, feeds, context, copier } = parts;
+  const left = wanted.copy();
+  // The source would have to keep its fork for the whole time.
+  if (wanted.size === 0 || typeof context.pace?.limits.keysPerSecond === 'number') return left;
+  await copier.finish();
+  parts.large.distrust();
+  const waiting = (await source.look()).filter(({ info }) => infoKeyCount(info) >= minKeys);
+  const work = async (): Promise<void> => {
+    for (let shard = waiting.pop(); shard !== undefined; shard = waiting.pop()) {
+      const slots = SlotSet.fromRanges(closedSlots(shard));
+      const node = feeds?.nodeOf(shard);
+      if (node === undefined || ![...slots].every((slot) => wanted.has(slot))) continue;
+      if (await copyShard(shard, node, slots, parts)) for (const slot of slots) left.delete(slot);
+    }
+  };
+  await allEnded(Array.from({ length: shardsAtOnce }, work));
+  await copier.finish();
+  return left;
+}
+
+async function copyShard(shard: Shard, node: Address, slots: SlotSet, parts: Snapshotting): Promise<boolean> {
+  const { scope, copier, context } = parts;
+  const isReplica = !sameAddress(node, shard.address);
+  for await (const keys of keysOf(node, parts)) {
+    if (keys === undefined) return false;
+    const entries: RdbKey[] = [];
+    const fromMaster: KeyName[] = [];
+    for (const key of keys) {
+      if (!scope.has(key) || !slots.has(keySlot(key.key))) continue;
+      // Masters do not replicate all of a consumer group: some delivery counts and read counters differ.
+      (isReplica && streamTypes.has(key.object.type) ? fromMaster : entries).push(key);
+    }
+    await context.pace?.pass(entries.length, context.signal);
+    await copier.copy([...fromMaster, ...(await copier.write(entries))]);
+  }
+  return true;
+}
+
+/** Ends with undefined if the snapshot fails. */
+async function* keysOf(
+  node: Address,
+  { source, context }: Snapshotting,
+): AsyncGenerator<RdbKey[] | undefined> {
+  const { clock, signal, emit } = context;
+  const scanner = new RdbScanner({ anyVersion: true });
+  const client = source.pool.at(node, 'snapshot');
+  let snapshot: Snapshot | undefined;
+  try {
+    snapshot = await readSnapshot(client, { clock, silenceMs, ...(signal && { signal }) });
+    source.onRead(positionIn(parseInfo(String(await client.demand(['INFO', 'replication'])))));
+    let heldBytes = 0;
+    for await (const piece of snapshot.pieces) {
+      const keys: RdbKey[] = [];
+      for (const item of scanner.feed(piece)) if (item.kind === 'key') keys.push(item.key);
+      heldBytes = keys.length > 0 ? 0 : heldBytes + piece.length;
+      if (heldBytes > maxDumpBytes) throw new RdbError('it has a very large key');
+      yield keys;
+    }
+    scanner.end();
+  } catch (error) {
+    if (!(error instanceof TribError || error instanceof RdbError)) throw error;
+    const reason = messageOf(error).replace(/\.$/, '');
+    const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node)}: ${reason}.`;
+    if (signal?.aborted !== true) emit({ type: 'note', severity: 'note', message });
+    yield undefined;
+  } finally {
+    snapshot?.close();
+  }
+}

@@ -1,0 +1,318 @@
+/**
+ * Keeps a target equal to a source, in rounds. The replication streams only tell which keys have changed; a round
+ * copies the present state of these keys. That can be repeated safely, so after any failure the round is repeated.
+ *
+ * Invariant: a key that differs is in `changes`, in a slot that awaits a pass, or in a write that is still ahead in a
+ * stream. The checkpoint satisfies it too.
+ */
+
+import { delay } from '../../core/clock.ts';
+import { counted } from '../../core/counted.ts';
+import { escapeControls } from '../../core/escape.ts';
+import { reasonOf } from '../../core/file-errors.ts';
+import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { patiently } from '../../transfer/live/patiently.ts';
+import { allSlots } from '../../transfer/live/shard.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
+import { Changes, inDatabases, type Rescan, UNKNOWN_DB } from './changes.ts';
+import type { Checkpoint, Progress } from './checkpoint.ts';
+import { Copier } from './copier.ts';
+import type { Effect } from './effects.ts';
+import type { Ends } from './ends.ts';
+import type { Write } from './feed.ts';
+import { Feeds } from './feeds.ts';
+import { copyLibraries } from './functions.ts';
+import { LargeKeys } from './large-keys.ts';
+import { Obstacles } from './obstacles.ts';
+import { countWrites, type WriteCount } from './other-writers.ts';
+import { Pass } from './pass.ts';
+import { Target } from './target.ts';
+
+const never = Number.NEGATIVE_INFINITY;
+const deferredPauseMs = 20;
+
+export class Syncer {
+  readonly ends: Ends;
+  readonly changes = new Changes();
+  readonly obstacles = new Obstacles((message) => this.#warn(message));
+  readonly #step: SyncKeys;
+  readonly #context: StepContext;
+  readonly #checkpoint: Checkpoint;
+  readonly #feeds: Feeds | undefined;
+  readonly #target: Target;
+  readonly #large = new LargeKeys();
+  readonly #warnings = new Set<string>();
+  /** Every database that was seen in use on the source. */
+  readonly #databases = new Set<number>();
+  #pass: Pass | undefined;
+  #leftKeys: readonly KeyName[];
+  #cutover: Progress['cutover'];
+  /** Monotonic time up to which the target has all writes of the source. */
+  syncedMs = never;
+  deleted = 0;
+  /** Ignores the pace, while the clients of the source wait. */
+  isUrgent = false;
+  /** Called with the keys that a round has copied because they had changed. */
+  onCopied: (names: readonly KeyName[]) => void = () => {};
+
+  /** `saved`: the progress from which to continue. */
+  constructor(
+    step: SyncKeys,
+    ends: Ends,
+    checkpoint: Checkpoint,
+    saved: Progress | undefined,
+    context: StepContext,
+  ) {
+    this.ends = ends;
+    this.#step = step;
+    this.#context = context;
+    this.#checkpoint = checkpoint;
+    this.#cutover = saved?.cutover;
+    this.#target = new Target(ends.target, saved?.marks ?? [], context);
+    const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
+    this.#leftKeys = keys;
+    this.changes.addOverdue(keys);
+    this.changes.addSlots({
+      copy: SlotSet.fromRanges(copy),
+      sweep: SlotSet.fromRanges(sweep),
+      sinceMs: never,
+    });
+    const listener = { onWrite: this.#onWrite.bind(this), onGap: this.#onGap.bind(this) };
+    if (step.readsStream)
+      this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
+    else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
+    ends.source.onRead = (position) => this.#feeds?.noteRead(position);
+  }
+
+  /** True while whole slots are being copied or compared. */
+  get isScanning(): boolean {
+    return this.#pass !== undefined || this.changes.rescan !== undefined;
+  }
+
+  /** Resolves when the target has all writes that happened before the call. Throws a TribError, or Interrupted. */
+  async catchUp(): Promise<void> {
+    const { clock } = this.#context;
+    const goalMs = clock.monotonicMs();
+    for (await this.round(); this.syncedMs < goalMs; await this.round())
+      if (!this.isScanning) await delay(clock, deferredPauseMs);
+  }
+
+  /** Throws a TribError, or Interrupted. */
+  round(): Promise<void> {
+    return patiently(this.#context, this.#step.source[0] as Address, () => this.#round());
+  }
+
+  /** Repeats reads outside a round until they succeed. A round in between adopts new masters. */
+  patiently<T>(read: () => Promise<T>): Promise<T> {
+    return patiently(this.#context, this.#step.source[0] as Address, async (isRepeated) => {
+      if (isRepeated) await this.#round();
+      return read();
+    });
+  }
+
+  get cutover(): Progress['cutover'] {
+    return this.#cutover;
+  }
+
+  saveCutover(stage: Progress['cutover']): void {
+    this.#cutover = stage;
+    this.#save();
+  }
+
+  /** Call this after the last round. */
+  async saveEnd(): Promise<void> {
+    const { source, target, scope } = this.ends;
+    if (this.#cutover === 'done') this.#save(await countWrites(source));
+    // With a pattern, others may write to the target. After a cutover that ran out of time, a round may still do so.
+    else if (scope.match === undefined && !this.isUrgent) this.#save(await countWrites(target));
+  }
+
+  close(): void {
+    this.#feeds?.close();
+  }
+
+  async #round(): Promise<void> {
+    const { changes } = this;
+    const context = this.isUrgent ? { ...this.#context, pace: undefined } : this.#context;
+    await context.pace?.untilContinued(context.signal);
+    const startMs = context.clock.monotonicMs();
+    await this.#target.check((lost) => this.#onNewTarget(lost));
+    await (this.#feeds?.catchUp() ?? this.ends.source.look());
+    changes.heardMs = startMs;
+
+    const markCopied = this.#feeds?.mark();
+    const names = changes.takeKeys();
+    const copiesFunctions = changes.functions && this.#step.functions;
+    changes.functions = false;
+    const parts = {
+      source: this.ends.source,
+      target: this.#target,
+      large: this.#large,
+      obstacles: this.obstacles,
+    };
+    const copier = new Copier({ ...parts, beforeWrite: () => this.#save() }, context);
+    try {
+      if (copiesFunctions) await this.#copyFunctions();
+      await this.#update(names, copier);
+      await this.#presentPass()?.advance({
+        ...this.ends,
+        feeds: this.#feeds,
+        large: this.#large,
+        copier,
+        context,
+      });
+      await copier.finish();
+      await this.#target.confirm(copier.hasWritten || copiesFunctions);
+      if (context.signal?.aborted === true) throw new Interrupted();
+    } catch (error) {
+      // No write of this round may arrive during the next one.
+      await copier.finish().catch(() => {});
+      changes.addOverdue(names.concat(this.#pass?.undo() ?? []));
+      changes.functions ||= copiesFunctions;
+      this.#large.distrust();
+      throw error;
+    } finally {
+      this.deleted += copier.deleted;
+    }
+
+    markCopied?.();
+    this.#commit(startMs, copier);
+  }
+
+  #commit(startMs: number, { deferred }: Copier): void {
+    this.#pass?.confirm();
+    if (this.#pass?.isComplete === true) this.#pass = undefined;
+    this.changes.addOverdue(deferred);
+    this.#leftKeys = [...deferred.map(({ db, key }) => ({ db, key })), ...this.obstacles.keys];
+    this.syncedMs = Math.min(
+      startMs,
+      ...this.#rescans.map(({ sinceMs }) => sinceMs),
+      ...deferred.map(({ copiedMs }) => copiedMs),
+    );
+    this.#save();
+  }
+
+  async #update(changed: readonly KeyName[], copier: Copier): Promise<void> {
+    const { source, target, scope } = this.ends;
+    if (changed.length === 0) return;
+    // After the changes were taken: a former owner still serves reads for a moment, but lacks the newest writes.
+    await source.look();
+    for (const db of [...source.databases, ...target.databases]) this.#databases.add(db);
+    const databases = [...this.#databases].filter((db) => scope.hasDatabase(db));
+    const names = inDatabases(changed, databases);
+    await copier.update(names, this.#databases.size === 1);
+    this.onCopied(names);
+  }
+
+  async #copyFunctions(): Promise<void> {
+    this.#save();
+    this.obstacles.ofFunctions = await copyLibraries(this.ends);
+    for (const message of this.obstacles.ofFunctions) this.#warn(message);
+  }
+
+  #presentPass(): Pass | undefined {
+    if (this.#pass === undefined && this.changes.rescan !== undefined) {
+      this.#pass = new Pass(this.changes.rescan, this.ends);
+      this.changes.rescan = undefined;
+      // The target lacks them, so no pass would notice that the source has deleted them.
+      this.changes.addOverdue(this.obstacles.keys);
+    }
+    return this.#pass;
+  }
+
+  get #rescans(): Rescan[] {
+    return [this.#pass?.rescan, this.changes.rescan].filter((rescan) => rescan !== undefined);
+  }
+
+  #onWrite(write: Write, effect: Effect): void {
+    const { changes } = this;
+    switch (effect.kind) {
+      case 'keys':
+        for (const key of effect.keys) {
+          this.#onKey(write.db, key, write);
+          if (effect.otherDb !== undefined) this.#onKey(effect.otherDb, key, write);
+        }
+        break;
+      case 'functions':
+        changes.functions = true;
+        break;
+      case 'flush':
+        this.#rescan(new SlotSet(), SlotSet.fromRanges(effect.slots), changes.heardMs);
+        break;
+      case 'anything':
+        this.#warn(unknownKeys(write));
+        this.#rescan(SlotSet.fromRanges(allSlots), SlotSet.fromRanges(allSlots), changes.heardMs);
+        break;
+      case 'keyless':
+        this.#warn(
+          `The source has executed ${commandOf(write)}, which names no key. Its effect is not copied.`,
+        );
+        break;
+    }
+  }
+
+  #onKey(db: number, key: string, write: Write): void {
+    const { scope } = this.ends;
+    if (!scope.hasKey(key) || (db !== UNKNOWN_DB && !scope.hasDatabase(db))) return;
+    this.changes.addKey(db, key);
+    this.#large.record(db, key, write);
+  }
+
+  #onNewTarget(lost: SlotSet | undefined): void {
+    this.changes.functions = true;
+    if (lost !== undefined) this.#onGap(lost, 'A master of the target has changed, and may lack keys');
+  }
+
+  #onGap(slots: SlotSet, reason: string | undefined): void {
+    this.changes.functions = true;
+    if (slots.size === 0) return;
+    this.syncedMs = never;
+    this.#rescan(slots, slots, never);
+    const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
+    if (reason !== undefined) this.#context.emit({ type: 'note', severity: 'note', message });
+  }
+
+  #rescan(copy: SlotSet, sweep: SlotSet, sinceMs: number): void {
+    this.changes.addSlots({ copy, sweep, sinceMs });
+    this.#large.distrust();
+  }
+
+  #save(writes?: readonly WriteCount[]): void {
+    const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
+    try {
+      this.#checkpoint.save({
+        feeds: this.#feeds?.states ?? [],
+        marks: this.#target.marks,
+        left: { copy: slotsTo('copy'), sweep: slotsTo('sweep'), keys: this.#leftKeys },
+        cutover: this.#cutover,
+        writes,
+      });
+    } catch (error) {
+      this.#warn(
+        `Cannot save the progress in ${this.#checkpoint.dir}: ${reasonOf(error)}. Another run will need a full copy. To save it elsewhere, use --state-dir.`,
+      );
+    }
+  }
+
+  #warn(message: string): void {
+    if (!this.#warnings.has(message)) this.#context.emit({ type: 'note', severity: 'warning', message });
+    this.#warnings.add(message);
+  }
+}
+
+function commandOf({ args }: Write): string {
+  return escapeControls((args[0] ?? '').toUpperCase());
+}
+
+function unknownKeys(write: Write): string {
+  const name = commandOf(write);
+  const advice = name.startsWith('EVAL')
+    ? ' To avoid this, set lua-replicate-commands yes on the source.'
+    : '';
+  // The name of a renamed command is a secret.
+  const what = /^(EVAL|EVALSHA|SWAPDB)$/.test(name) ? name : 'a command';
+  return `The source has sent ${what}, which can change any key, so all keys are copied again.${advice}`;
+}

@@ -1,0 +1,95 @@
+/** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
+import { ConnectionLost } from '../../client/command.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { maxPayloadBytes, requestLimitSettings } from '../../protocol/text/request-limit.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import { closedSlots, continues, type Shard, slotsInDoubt } from '../../transfer/live/shard.ts';
+import type { TargetMark } from './checkpoint.ts';
+
+/** The default of proto-max-bulk-len. */
+const usualMaxBytes = 512 * 1024 * 1024;
+/** The query buffer holds the other words of the command too. */
+const reserveBytes = 32_768;
+
+export class Target {
+  readonly data: DataSet;
+  readonly #context: StepContext;
+  readonly #databases = new Map<number, boolean>();
+  /** The replication IDs of the masters at the last `check`. */
+  #masters = '';
+  marks: readonly TargetMark[];
+  /** What every master accepts. */
+  payloadVersion = 0;
+  maxPayloadBytes = usualMaxBytes;
+
+  constructor(data: DataSet, marks: readonly TargetMark[], context: StepContext) {
+    this.data = data;
+    this.marks = marks;
+    this.#context = context;
+  }
+
+  /** If the masters have changed, calls `onChange` with the slots that may have lost writes. Throws a TribError. */
+  async check(onChange: (lost: SlotSet | undefined) => void): Promise<void> {
+    const shards = await this.data.look();
+    if (idsOf(shards) === this.#masters) return;
+    const { pool } = this.data;
+    const addresses = shards.map(({ address }) => address);
+    this.payloadVersion = commonPayloadVersion(await formatsOf(pool, addresses));
+    const settings = await Promise.all(
+      addresses.map((each) => askSettings(pool.at(each), requestLimitSettings)),
+    );
+    this.maxPayloadBytes = Math.min(usualMaxBytes, ...settings.map(maxPayloadBytes)) - reserveBytes;
+    this.#databases.clear();
+    const intact = this.marks.flatMap((mark) =>
+      shards.filter((shard) => hasWrites(shard, mark)).map((shard) => [shard, mark.slots] as const),
+    );
+    // Keys that were on their way between two masters can be lost in any failover.
+    const isSame = this.marks.every(({ id }) => shards.some(({ position }) => position.id === id));
+    onChange(isSame ? undefined : slotsInDoubt(intact));
+    this.marks = shards.map(markOf);
+    this.#masters = idsOf(shards);
+  }
+
+  /** Waits until replicas have all writes since `check`. Throws a ConnectionLost if a master has changed since. */
+  async confirm(hasWritten: boolean): Promise<void> {
+    const shards = hasWritten ? await this.data.look() : this.data.shards;
+    if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
+    const guards = shards.flatMap(({ address }) => (hasWritten && this.#context.guards?.of(address)) || []);
+    await Promise.all(guards.map((guard) => guard.settle(this.#context)));
+    for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
+    this.marks = shards.map(markOf);
+  }
+
+  /** Throws a TribError. */
+  async hasDatabase(db: number): Promise<boolean> {
+    if (db !== 0 && !this.#databases.has(db)) {
+      const { shards, pool } = this.data;
+      const lacking = await Promise.all(
+        shards.map(({ address }) => lackingDatabases(pool.at(address), [db])),
+      );
+      this.#databases.set(db, lacking.flat().length === 0);
+    }
+    return this.#databases.get(db) ?? true;
+  }
+}
+
+function idsOf(shards: readonly Shard[]): string {
+  return String(shards.map(({ position }) => position.id).sort());
+}
+
+function markOf(shard: Shard): TargetMark {
+  return { ...shard.position, runId: shard.info.get('run_id') ?? '', slots: closedSlots(shard) };
+}
+
+function hasWrites({ info }: Shard, mark: TargetMark): boolean {
+  // A master takes a new replication ID for its first replica.
+  const wasAlwaysMaster = info.get('run_id') === mark.runId && info.get('second_repl_offset') === '-1';
+  // At offset 0 it had no backlog, so the offset in its RDB file says nothing.
+  return (
+    wasAlwaysMaster || info.get('master_replid') === mark.id || (mark.offset > 0 && continues(info, mark))
+  );
+}

@@ -1,0 +1,240 @@
+/** Gives access to the keys of a cluster or server while its masters fail over and its slots move. */
+
+import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
+import { NoSuchDatabase } from '../../client/node-client.ts';
+import { ClientPool } from '../../client/pool.ts';
+import { allEnded } from '../../core/all-ended.ts';
+import { delay } from '../../core/clock.ts';
+import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
+import { type Redirection, redirectionIn } from '../../survey/slot-owners.ts';
+import { groupByPlace, type KeyName } from '../write/entries.ts';
+import { type Finder, finderFor, type Layout } from './find-shards.ts';
+import { type Position, positionIn, type Shard } from './shard.ts';
+
+/** Where and when commands were executed: after `from` and before `to` in the stream of a master. */
+export interface Moment {
+  readonly address: Address;
+  readonly from: Position;
+  readonly to: Position;
+}
+
+export interface Answer {
+  /** Empty if the master lacks the database. */
+  readonly replies: readonly Reply[];
+  readonly moment: Moment;
+}
+
+interface Request extends KeyName {
+  readonly commands: readonly Command[];
+  /** The node that imports the slot, after ASK. */
+  importer?: Address | undefined;
+  answer?: Answer;
+}
+
+const maxRedirections = 10;
+const replication: Command = ['INFO', 'replication'];
+const asking: Command = ['ASKING'];
+
+export class DataSet {
+  /** Its requests fail at once if a node is gone. */
+  readonly pool: ClientPool;
+  readonly #find: Finder;
+  #layout!: Layout;
+  #owners: (Address | undefined)[] = [];
+  /** For each slot the nodes that may have its keys, and the last look at which these changed. */
+  #holders: string[] = [];
+  readonly #changedAt = new Uint32Array(SLOT_COUNT);
+  #signature = '';
+  #running: Promise<unknown> = Promise.resolve();
+  #next: Promise<readonly Shard[]> | undefined;
+  looks = 0;
+  /** How far the clock of the servers is ahead of ours. */
+  clockAheadMs = 0;
+  /** Called before the replies of a master are used. May throw. */
+  onRead: (position: Position) => void = () => {};
+
+  private constructor(pool: ClientPool, find: Finder) {
+    this.pool = pool;
+    this.#find = find;
+  }
+
+  /** Opens its own connections, with the settings of `like`. Call `look` next. Throws a TribError. */
+  static async open(like: ClientPool, seeds: readonly Address[], masterName?: string): Promise<DataSet> {
+    const pool = new ClientPool({ ...like.options, patienceMs: 0 }, like.clock);
+    try {
+      return new DataSet(pool, await finderFor(pool, seeds, masterName));
+    } catch (error) {
+      pool.close();
+      throw error;
+    }
+  }
+
+  get layout(): Layout {
+    return this.#layout;
+  }
+
+  get shards(): readonly Shard[] {
+    return this.#layout.shards;
+  }
+
+  /** The databases that had keys at the last look. */
+  get databases(): number[] {
+    return [
+      ...new Set(this.shards.flatMap(({ info }) => infoDatabases(info).map(({ database }) => database))),
+    ];
+  }
+
+  /** The time by which the servers let keys expire. */
+  get nowMs(): number {
+    return this.pool.clock.nowMs() + this.clockAheadMs;
+  }
+
+  /** Queries the masters; the result is never older than the call. Throws a TribError. */
+  look(): Promise<readonly Shard[]> {
+    this.#next ??= this.#running.then(() => {
+      const looking = this.#look();
+      this.#next = undefined;
+      this.#running = looking.catch(() => {});
+      return looking;
+    });
+    return this.#next;
+  }
+
+  async refresh(): Promise<void> {
+    await this.look();
+  }
+
+  of(slot: number): Address | undefined {
+    return this.#owners[slot];
+  }
+
+  learn({ slot, address }: Redirection): void {
+    this.#owners[slot] = this.#known(address);
+    this.#signature = '';
+  }
+
+  /** `looks`: an earlier value of the field. */
+  hasMoved(slot: number, looks: number): boolean {
+    return (this.#changedAt[slot] ?? 0) > looks;
+  }
+
+  /**
+   * Runs commands for each key on its master, and follows redirections. With `once`, no command is executed twice.
+   * Throws a TribError; after a ConnectionLost it is unknown which commands were executed.
+   */
+  async ask<Name extends KeyName>(
+    names: readonly Name[],
+    commandsFor: (key: Buffer, name: Name) => readonly Command[],
+    once = false,
+  ): Promise<Answer[]> {
+    const requests = names.map((name): Request => {
+      const { db, key } = name;
+      return { db, key, commands: commandsFor(Buffer.from(key, 'latin1'), name) };
+    });
+    for (let left = requests, hops = 0; left.length > 0; hops++) {
+      if (hops > maxRedirections) throw new ConnectionLost('The masters disagree about the owner of a slot.');
+      if (hops > 1) await delay(this.pool.clock, hops);
+      const groups = groupByPlace(
+        left,
+        ({ key, importer }) => importer ?? (this.of(keySlot(key)) as Address),
+      );
+      await allEnded(groups.map(([address, group]) => this.#send(address, group, once)));
+      left = left.filter(({ answer }) => answer === undefined);
+    }
+    return requests.map(({ answer }) => answer as Answer);
+  }
+
+  close(): void {
+    this.pool.close();
+  }
+
+  async #look(): Promise<readonly Shard[]> {
+    const startMs = this.pool.clock.nowMs();
+    this.#layout = await this.#find(this.#layout);
+    this.looks++;
+    const { shards } = this.#layout;
+    const serverMs = (infoNumber((shards[0] as Shard).info, 'server_time_usec') ?? startMs * 1000) / 1000;
+    this.clockAheadMs = Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), this.pool.clock.nowMs()));
+    const signature = JSON.stringify(
+      shards.map(({ address, slots, importing }) => [address, slots, importing]),
+    );
+    if (signature !== this.#signature) this.#mapSlots(shards);
+    this.#signature = signature;
+    return shards;
+  }
+
+  #mapSlots(shards: readonly Shard[]): void {
+    const holders = new Array<string>(SLOT_COUNT);
+    this.#owners = new Array(SLOT_COUNT);
+    for (const { address, slots } of shards) {
+      for (const { first, last } of slots) {
+        this.#owners.fill(address, first, last + 1);
+        holders.fill(formatAddress(address), first, last + 1);
+      }
+    }
+    for (const { address, importing } of shards)
+      for (const slot of importing) holders[slot] += ` ${formatAddress(address)}`;
+    for (let slot = 0; slot < SLOT_COUNT; slot++)
+      if (holders[slot] !== this.#holders[slot]) this.#changedAt[slot] = this.looks;
+    this.#holders = holders;
+  }
+
+  /** Requests are grouped by the identity of their addresses. */
+  #known(address: Address): Address {
+    return this.#layout.nodes.find((node) => sameAddress(node, address)) ?? address;
+  }
+
+  async #send(address: Address, requests: readonly Request[], once: boolean): Promise<void> {
+    const sent = [replication];
+    for (const { commands, importer } of requests) {
+      for (const command of commands) {
+        if (importer !== undefined) sent.push(asking);
+        sent.push(command);
+      }
+    }
+    sent.push(replication);
+    const client = this.pool.at(address);
+    const all = await client
+      .in(requests[0]?.db ?? 0)
+      .pipeline(sent)
+      .catch((error: unknown) => {
+        if (error instanceof NoSuchDatabase) return client.pipeline([replication]);
+        throw error;
+      });
+    const moment = { address, from: masterAt(address, all[0]), to: masterAt(address, all.at(-1)) };
+    this.onRead(moment.to);
+    let at = 1;
+    for (const request of requests) {
+      const isAsking = request.importer !== undefined;
+      const own = all.slice(at, at + request.commands.length * (isAsking ? 2 : 1));
+      at += own.length;
+      const replies = isAsking ? own.filter((_, index) => index % 2 === 1) : own;
+      const refused = replies.find(isNotExecuted);
+      if (refused === undefined) request.answer = { replies, moment };
+      else this.#redirect(request, address, refused, !once || replies.every(isNotExecuted));
+    }
+  }
+
+  #redirect(request: Request, from: Address, { message }: ReplyError, mayRepeat: boolean): void {
+    const redirection = redirectionIn(message, from);
+    if (redirection === undefined || !mayRepeat)
+      throw new ConnectionLost(`${formatAddress(from)} replied: ${message}`);
+    request.importer = redirection.kind === 'ASK' ? this.#known(redirection.address) : undefined;
+    if (redirection.kind === 'MOVED') this.learn(redirection);
+  }
+}
+
+function isNotExecuted(reply: Reply): reply is ReplyError {
+  return reply instanceof ReplyError && (reply.code === 'MOVED' || isRefusedForNow(reply.message));
+}
+
+/** Parses INFO replication. Throws a ConnectionLost unless it is that of a master. */
+export function masterAt(address: Address, reply: Reply | undefined): Position {
+  const info = parseInfo(String(reply));
+  if (info.get('role') === 'master') return positionIn(info);
+  const why = reply instanceof ReplyError ? `replied: ${reply.message}` : 'is no longer a master.';
+  throw new ConnectionLost(`${formatAddress(address)} ${why}`);
+}

@@ -1,0 +1,110 @@
+/**
+ * Lists the keys of a data set with SCAN. A key that exists all the time is listed at least once, because slots that
+ * moved or failed over meanwhile are scanned again.
+ */
+import { ConnectionLost, ReplyError, refusal } from '../../client/command.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
+import { keysIn } from '../../survey/slot-keys.ts';
+import type { KeyName } from '../write/entries.ts';
+import { type DataSet, masterAt } from './data-set.ts';
+import { isTemporary } from './patiently.ts';
+import type { Scope } from './scope.ts';
+import { allSlots, type Shard } from './shard.ts';
+
+const scanCount = 1000;
+const lookEveryMs = 500;
+
+/** The slots for which one master is scanned in one database. */
+interface Scan {
+  readonly shard: Shard;
+  readonly db: number;
+  readonly slots: SlotSet;
+  cursor: string;
+}
+
+export class KeyLister {
+  readonly #data: DataSet;
+  readonly #scope: Scope;
+  /** The slots of the present pass, or of the first one. */
+  #slots: SlotSet;
+  readonly #failed: SlotSet;
+  #scans: Scan[] = [];
+  #looks = 0;
+  #lookedMs = 0;
+
+  constructor(data: DataSet, scope: Scope, slots = SlotSet.fromRanges(allSlots)) {
+    this.#data = data;
+    this.#scope = scope;
+    this.#slots = slots;
+    this.#failed = slots.copy();
+  }
+
+  /** Some keys, possibly none; undefined at the end. Throws a TribError, after which it can be called again. */
+  async next(): Promise<KeyName[] | undefined> {
+    if (this.#slots.size === 0) return undefined;
+    const [scan] = this.#scans;
+    const nowMs = this.#data.pool.clock.monotonicMs();
+    // A slot that moves away and back must be seen in between.
+    if (scan === undefined || nowMs - this.#lookedMs > lookEveryMs) {
+      await this.#data.look();
+      this.#lookedMs = nowMs;
+    }
+    if (scan === undefined) {
+      this.#planPass();
+      return [];
+    }
+    try {
+      const keys = await this.#advance(scan);
+      if (scan.cursor === '0') this.#scans.shift();
+      return keys;
+    } catch (error) {
+      if (isTemporary(error)) this.#failed.addAll((this.#scans.shift() as Scan).slots);
+      throw error;
+    }
+  }
+
+  #planPass(): void {
+    const { shards, databases, looks } = this.#data;
+    const isLeft = (slot: number): boolean =>
+      this.#failed.has(slot) || this.#data.hasMoved(slot, this.#looks);
+    this.#slots = new SlotSet([...this.#slots].filter(isLeft));
+    this.#failed.clear();
+    this.#looks = looks;
+    const scansOf = (shard: Shard, held: Iterable<number>): Scan[] => {
+      const slots = new SlotSet([...held].filter((slot) => this.#slots.has(slot)));
+      const scanned = slots.size === 0 ? [] : databases.filter((db) => this.#scope.hasDatabase(db));
+      return scanned.map((db) => ({ shard, db, slots, cursor: '0' }));
+    };
+    // The keys of an open slot move from its owner to the importing node, so that one comes last.
+    this.#scans = [
+      ...shards.flatMap((shard) => scansOf(shard, SlotSet.fromRanges(shard.slots))),
+      ...shards.flatMap((shard) => scansOf(shard, shard.importing)),
+    ];
+  }
+
+  async #advance(scan: Scan): Promise<KeyName[]> {
+    const { shard, db, slots } = scan;
+    const { match } = this.#scope;
+    const command = [
+      'SCAN',
+      scan.cursor,
+      'COUNT',
+      scanCount,
+      ...(match === undefined ? [] : ['MATCH', match]),
+    ];
+    const client = this.#data.pool.at(shard.address).in(db);
+    const [reply, info] = await client.pipeline([command, ['INFO', 'replication']]);
+    if (reply instanceof ReplyError && !isRefusedForNow(reply.message))
+      throw refusal(shard.address, command, reply);
+    // A cursor is only valid in the process that returned it.
+    if (masterAt(shard.address, info).id !== shard.position.id || !Array.isArray(reply))
+      throw new ConnectionLost(`${formatAddress(shard.address)} has restarted or failed over.`);
+    scan.cursor = String(reply[0]);
+    return keysIn(reply[1])
+      .map((key) => ({ db, key: key.latin1Slice() }))
+      .filter(({ key }) => slots.has(keySlot(key)));
+  }
+}

@@ -1,0 +1,112 @@
+/** Reads the present state of keys from their masters. Each function throws a TribError. */
+import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { objectOfPayload } from '../../protocol/rdb/raw-object.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { absent, type Entry, type KeyName } from '../write/entries.ts';
+import type { Answer, DataSet, Moment } from './data-set.ts';
+
+export interface SizedKey extends KeyName {
+  /** In memory; undefined if the server denies MEMORY USAGE. */
+  readonly bytes: number | undefined;
+}
+
+export interface ReadKey extends Entry {
+  readonly moment: Moment;
+}
+
+/** Limits the values in memory, here and in the output buffer of the server. */
+const maxReadBytes = 4_000_000;
+const assumedBytes = 40_000;
+
+export async function sizesOf(data: DataSet, names: readonly KeyName[]): Promise<SizedKey[]> {
+  const answers = await data.ask(names, (key) => [['MEMORY', 'USAGE', key]]);
+  return names.map(({ db, key }, index) => {
+    const size = answers[index]?.replies[0] ?? 0;
+    return { db, key, bytes: typeof size === 'number' ? size : undefined };
+  });
+}
+
+/** Splits keys into portions that can be read at once. */
+export function portionsOf<Key extends SizedKey>(keys: readonly Key[], maxKeys = keys.length): Key[][] {
+  const portions: Key[][] = [];
+  let bytes = 0;
+  for (const key of keys) {
+    const last = portions.at(-1);
+    const size = key.bytes ?? assumedBytes;
+    const fits = last !== undefined && last.length < maxKeys && bytes + size <= maxReadBytes;
+    bytes = fits ? bytes + size : size;
+    if (fits) last.push(key);
+    else portions.push([key]);
+  }
+  return portions;
+}
+
+/** Those of the keys that do not exist. */
+export async function absentFrom(data: DataSet, names: readonly KeyName[]): Promise<KeyName[]> {
+  const answers = await data.ask(names, (key) => [['EXISTS', key]]);
+  return names.filter((_, index) => accepted(answers[index] as Answer, 'EXISTS')[0] !== 1);
+}
+
+/** Values with their expiries. If a key changes meanwhile, the two may belong to different states. */
+export async function readKeys(data: DataSet, names: readonly KeyName[]): Promise<ReadKey[]> {
+  const answers = await askWithExpiry(data, names, 'DUMP');
+  return names.map((name, index) => {
+    const { reply, expireAtMs, moment } = answers[index] as Expiring;
+    if (!Buffer.isBuffer(reply) || expireAtMs === -2) return { ...absent(name), moment };
+    return { db: name.db, key: name.key, object: objectOfPayload(reply), expireAtMs, moment };
+  });
+}
+
+interface Expiring {
+  readonly reply: Reply | undefined;
+  /** As from PEXPIRETIME. */
+  expireAtMs: number;
+  readonly moment: Moment;
+}
+
+const maxClockReads = 10;
+
+/** Runs a command that takes only a key, and reads the absolute expiry of that key. */
+export async function askWithExpiry(
+  data: DataSet,
+  names: readonly KeyName[],
+  command: string,
+): Promise<Expiring[]> {
+  const isAbsolute = data.shards.every(({ info }) => versionOf(info).major >= 7);
+  const expiry = isAbsolute ? 'PEXPIRETIME' : 'PTTL';
+  const answers = await data.ask(names, (key) => [
+    [command, key],
+    [expiry, key],
+  ]);
+  const found = answers.map((answer): Expiring => {
+    const [reply, time = -2] = accepted(answer, command, expiry);
+    return { reply, expireAtMs: Number(time), moment: answer.moment };
+  });
+  if (isAbsolute) return found;
+  // Before Redis 7.0: PTTL gives the exact time if the clock shows the same millisecond before and after it.
+  const timed = (key: Buffer): Command[] => [['TIME'], ['PTTL', key], ['TIME']];
+  let left = names
+    .map(({ db, key }, index) => ({ db, key, state: found[index] as Expiring }))
+    .filter(({ state }) => state.expireAtMs >= 0);
+  for (let reads = 0; left.length > 0 && reads < maxClockReads; reads++) {
+    const times = await data.ask(left, timed);
+    left = left.filter(({ state }, index) => {
+      const [before, ttl, after] = accepted(times[index] as Answer, 'TIME', 'PTTL');
+      state.expireAtMs = Number(ttl) + (Number(ttl) < 0 ? 0 : millisecondsOf(before));
+      return millisecondsOf(before) !== millisecondsOf(after);
+    });
+  }
+  return found;
+}
+
+function millisecondsOf(time: Reply | undefined): number {
+  const [seconds, microseconds] = Array.isArray(time) ? time : [];
+  return Number(String(seconds)) * 1000 + Math.floor(Number(String(microseconds)) / 1000);
+}
+
+/** The replies to the named commands, unless one is an error. */
+export function accepted({ replies, moment }: Answer, ...commands: readonly string[]): readonly Reply[] {
+  const index = replies.findIndex((reply) => reply instanceof ReplyError);
+  if (index < 0) return replies;
+  throw refusal(moment.address, [commands[index] ?? commands[0] ?? ''], replies[index] as ReplyError);
+}

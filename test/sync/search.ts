@@ -1,0 +1,175 @@
+/**
+ * One seed of the search: `trib sync` runs as a process from three shards to five while clients write and faults hit
+ * both sides and trib itself. After the cutover, both sides must be equal.
+ */
+import { type Random, seededRandom } from '../../src/core/random.ts';
+import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { type RunningProgram, startTrib } from '../helpers/programs/running-program.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { type Engines, fromCluster, handOver, infoOf, moveSlots } from './scene.ts';
+import { Writers } from './writers.ts';
+
+const faultsPerSeed = 4;
+
+function pick<T>(items: readonly T[], random: Random): T {
+  return items[random.below(items.length)] as T;
+}
+
+/** Unlike `ready`, does not wait for replicas to have the very last write. */
+async function untilHealthy(cluster: TestCluster): Promise<void> {
+  await until(
+    async () => {
+      await cluster.refresh();
+      const running = cluster.nodes.filter(({ isRunning }) => isRunning);
+      const isMaster = ({ id }: { id: string }): boolean =>
+        cluster.masters.some((master) => master.id === id);
+      return running.every(
+        ({ report, role }) =>
+          report?.owners.every(isMaster) && !report.problem && (role === 'master' || report.linkUp),
+      );
+    },
+    'a healthy cluster',
+    90_000,
+  );
+}
+
+async function crash(cluster: TestCluster, master: TestNode): Promise<void> {
+  await master.kill();
+  await untilHealthy(cluster);
+  await master.restart();
+  await until(
+    async () => (await infoOf(master, 'role').catch(() => '')) === 'slave',
+    'the old master to follow',
+  );
+}
+
+type Fault = (cluster: TestCluster, master: TestNode, random: Random, writers: Writers) => Promise<unknown>;
+
+const onEitherSide: Readonly<Record<string, Fault>> = {
+  failover: handOver,
+  crash,
+  'crash with lost writes': async (cluster, master, _, writers) => {
+    const [replica] = cluster.replicasOf(master) as [TestNode];
+    // A wrong password keeps it from reconnecting.
+    await replica.call('CONFIG', 'SET', 'masterauth', 'wrong');
+    await replica.call('CLIENT', 'KILL', 'TYPE', 'master');
+    await writers.untilMore(300);
+    await crash(cluster, master);
+    await replica.call('CONFIG', 'SET', 'masterauth', '');
+  },
+  'restart of a replica': (cluster, master) => (cluster.replicasOf(master)[0] as TestNode).restart(),
+  'reshard with MIGRATE': (cluster, master, random) =>
+    moveSlots(
+      master,
+      pick(
+        cluster.masters.filter((other) => other !== master),
+        random,
+      ),
+      400,
+      'migrate',
+    ),
+  'atomic reshard': (cluster, master, random) =>
+    moveSlots(
+      master,
+      pick(
+        cluster.masters.filter((other) => other !== master),
+        random,
+      ),
+      700,
+      'auto',
+    ),
+  'dropped links': async (cluster) => {
+    for (const node of cluster.nodes)
+      for (const type of ['replica', 'normal']) await node.call('CLIENT', 'KILL', 'TYPE', type);
+  },
+};
+
+const onSource: Readonly<Record<string, Fault>> = {
+  ...onEitherSide,
+  FLUSHALL: (_, master) => master.call('FLUSHALL'),
+  'new function': (cluster, _, random) => {
+    const code = `#!lua name=lib\nredis.register_function('answer', function() return ${random.below(99)} end)`;
+    return Promise.all(cluster.masters.map((master) => master.call('FUNCTION', 'LOAD', 'REPLACE', code)));
+  },
+};
+
+export interface Outcome {
+  readonly violations: readonly string[];
+  readonly log: readonly string[];
+  readonly writes: number;
+}
+
+export async function searchSync(seed: number, engines: Engines): Promise<Outcome> {
+  const random = seededRandom(seed);
+  const config = {
+    'repl-backlog-size': pick(['16kb', '10mb'], random),
+    'cluster-node-timeout': '1000',
+    'cluster-replica-validity-factor': '0',
+    'cluster-allow-replica-migration': 'no',
+  };
+  await using scene = await fromCluster(
+    engines,
+    { replicas: 1, config },
+    { masters: 5, replicas: 1, config },
+  );
+  using writers = new Writers(scene.sourceNodes, seed);
+  // Larger shards are copied from snapshots.
+  await writers.start(pick([200, 3600], random));
+  const log: string[] = [];
+  const violations: string[] = [];
+  // A shard may be flushed and fail over while trib is down, which looks like a loss.
+  const words = ['sync', ...scene.words, '--yes', '--state-dir', scene.dir, '--allow-data-loss'];
+  let running: RunningProgram | undefined;
+  const kill = async (): Promise<void> => {
+    if (running?.hasEnded) violations.push('the sync ended by itself');
+    running?.signal('SIGKILL');
+    const ended = await running?.ended;
+    if (ended !== undefined) log.push(ended.stdout.replace(/^.*>>> Sync/s, 'Sync') + ended.stderr);
+    running = undefined;
+  };
+  try {
+    for (let faults = 0; faults < faultsPerSeed; faults++) {
+      running ??= startTrib([...words, ...pick([[], [], ['--rate', '4000']], random)]);
+      const stage = pick(['>>> Sync', 'Following'], random);
+      await until(
+        () => running?.hasEnded === true || running?.stdout.includes(stage) === true,
+        stage,
+        60_000,
+      );
+      await writers.untilMore(random.below(100));
+      const [side, faultsOfSide] = pick(
+        [
+          ['source', onSource],
+          ['target', onEitherSide],
+        ] as const,
+        random,
+      );
+      const [name, fault] = pick(Object.entries(faultsOfSide), random);
+      const [when, writes] = [pick(['before', 'during', 'never', 'never'], random), random.below(200)];
+      const master = pick(scene[side].masters, random);
+      log.push(`${side} ${master.address}: ${name}; kill -9 of trib: ${when}`);
+      if (when === 'before') await kill();
+      await Promise.all([
+        fault(scene[side], master, random, writers),
+        when === 'during' && writers.untilMore(writes).then(kill),
+      ]);
+      await untilHealthy(scene[side]);
+    }
+    await writers.untilMore(random.below(200));
+    await kill();
+    const { code, stdout, stderr } = await trib([...words, '--cutover']);
+    log.push(stdout + stderr);
+    if (code !== 0) throw new Error(`the cutover ended with ${code}`);
+    await until(() => writers.refused > 0, 'the source to refuse a write');
+    await writers.stop();
+    violations.push(...(await scene.differences()).slice(0, 5));
+    violations.push(
+      ...(await scene.verify()).differences.slice(0, 5).map(({ name, kind }) => `verify: ${name} ${kind}`),
+    );
+  } catch (error) {
+    violations.push(String(error));
+    await kill();
+  }
+  return { violations, log, writes: writers.writes };
+}
