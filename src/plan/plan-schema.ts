@@ -83,7 +83,7 @@ function stepSchema(): v.GenericSchema<unknown, Step> {
     'copy-functions': { source: node, target: node },
     'copy-libraries': { source: address, isExternal: flag, target: node, libraries: texts },
     'drop-claim': { node, owner: node, slots, opens: flag },
-    'fail-back': { node, replicas: nodes },
+    'fail-back': { node, slot: integer(), replicas: nodes },
     failover: { replica: node, master: node, way: v.picklist(failoverWays) },
     forget: { id: text, name: text, nodes, superseded: v.optional(flag) },
     'gather-keys': { source: node, target: node, slots },

@@ -137,6 +137,14 @@ describe('trib restart with faults', needs('time'), () => {
     await expectRestored();
   });
 
+  it('restores the master although its replica was replaced since the plan was made', async () => {
+    await start(1, { spares: 1 });
+    await run({ dryRun: true });
+    expect((await trib(['replace-node', seed, nodeAt(1).address, nodeAt(2).address, '-y'])).code).toBe(0);
+    await finish(apply({ plan, restartNode: restartEmpty }));
+    expect([await roleOf(nodeAt(0)), await nodeAt(0).call('GET', 'key')]).toEqual(['master', 'value']);
+  });
+
   it('lets a node hand over that has become a master since the plan was made', async () => {
     await start(1);
     await run({ dryRun: true });

@@ -12,6 +12,9 @@ import type { NodeToRestart, RestartMeans } from '../../runtime/restarts.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 
+/** Holds the shell until its process is recorded, and ends it if trib is killed before. */
+const gate = process.platform === 'win32' ? '' : 'read -r _ || exit; ';
+
 /** Throws a TribError ("usage") for an empty command. */
 export function restartMeansOf(flags: RestartFlags): RestartMeans {
   const command = flags.exec;
@@ -41,17 +44,16 @@ async function exec(
   };
   const output = new OutputTail();
   try {
-    // trib may be killed before it knows the process ID.
-    pending.add(node, undefined);
     const file = output.file ?? 'ignore';
-    const child = spawn(command, {
+    const child = spawn(gate + command, {
       shell: true,
       detached: true,
       windowsHide: true,
       env,
-      stdio: ['ignore', file, file],
+      stdio: ['pipe', file, file],
     });
-    pending.add(node, child.pid);
+    if (child.pid !== undefined) pending.add(node, child.pid);
+    child.stdin?.on('error', () => {}).end('\n');
     signal.addEventListener('abort', () => terminate(child));
     const [code, killedBy] = await once(child, 'exit', { signal });
     if (code === 0) return;

@@ -1,5 +1,5 @@
 /** Records beside the journal for which node a command was started, and as which process; never the command itself. */
-import { appendFileSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
@@ -12,17 +12,15 @@ export class PendingFiles implements PendingRestarts {
     this.#dir = dir;
   }
 
-  /** Appends, so that a crash cannot leave an empty file. The last line counts. */
-  add({ id, runId }: NodeToRestart, pid: number | undefined): void {
-    const words = pid === undefined ? [runId] : [runId, pid, startIdOf(pid) ?? 'ended'];
+  add({ id, runId }: NodeToRestart, pid: number): void {
     this.#withFile(id, (file) => {
       makeFolder(dirname(file));
-      appendFileSync(file, `\n${words.join(' ')}`, { mode: 0o600 });
+      writeFileSync(file, `${runId} ${pid} ${startIdOf(pid) ?? ''}`, { mode: 0o600 });
     });
   }
 
   find(nodeId: string): ReturnType<PendingRestarts['find']> {
-    const line = this.#withFile(nodeId, (file) => readFileSync(file, 'utf8').split('\n').at(-1));
+    const line = this.#withFile(nodeId, (file) => readFileSync(file, 'utf8'));
     if (line === undefined) return undefined;
     const [runId = '', pid, startId = ''] = line.split(' ');
     return { runId, pid: pid !== undefined && stillRuns(Number(pid), startId) ? Number(pid) : undefined };

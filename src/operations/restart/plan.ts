@@ -39,6 +39,7 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
     (node): Step => ({
       kind: 'fail-back',
       node: refTo(node),
+      slot: node.slots[0]?.first ?? 0,
       replicas: replicasOf(topology, node.id).map(refTo),
     }),
   );

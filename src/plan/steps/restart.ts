@@ -22,6 +22,8 @@ export interface Restart {
 export interface FailBack {
   readonly kind: 'fail-back';
   readonly node: NodeRef;
+  /** One of its slots, by which the shard is recognised if its members have changed. */
+  readonly slot: number;
   /** The other members of the shard. */
   readonly replicas: readonly NodeRef[];
 }

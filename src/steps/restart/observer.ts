@@ -142,6 +142,7 @@ export async function observing(
   const observer = new Observer(node, context);
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);
+    observer.restarts.pendingRestarts?.remove(node.id);
     observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
     return 'already';
   } finally {

@@ -40,7 +40,10 @@ export function failBack(step: FailBack, context: StepContext): Promise<'done' |
     );
     const master = nodeById(observer.topology, observer.node.masterId ?? '');
     const isInShard =
-      master !== undefined && master.slotCount > 0 && step.replicas.some(({ id }) => id === master.id);
+      master !== undefined &&
+      master.slotCount > 0 &&
+      (step.replicas.some(({ id }) => id === master.id) ||
+        master.slots.some(({ first, last }) => first <= step.slot && step.slot <= last));
     if (isInShard) {
       await promote(observer.node, master, observer);
       await observer.until(

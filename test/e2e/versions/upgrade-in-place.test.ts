@@ -122,10 +122,12 @@ for (const [from, to, version] of [
       it(`is killed at random times, seed ${seed}`, () =>
         upgrade(from, to, version, async (scene) => {
           const random = seededRandom(seed);
+          let kills = 0;
           for (let program = scene.start(); ; program = await killAndResume(program, scene)) {
             await untilPrinted(program, 'step-started');
             await setTimeout(random.below(2000));
             if (program.hasEnded || program.stdout.includes('"index":8')) return program;
+            expect(++kills, `no progress: ${program.stdout.slice(-1500)}`).toBeLessThan(25);
           }
         }));
     }
