@@ -1,9 +1,12 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Journal } from '../../src/cli/journal.ts';
 import { quoted } from '../../src/core/shell-words.ts';
 import { apply, type Plan, type RestartOptions, restart, type TribEvent } from '../../src/index.ts';
+import { PendingFiles } from '../../src/operations/restart/pending-files.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
@@ -77,6 +80,21 @@ describe('trib restart', () => {
     expect(roles).toEqual(['slave', 'slave']);
     expect(readdirSync(dir)).toEqual([]);
     await expectRestored();
+  });
+
+  it.each([
+    ['', false],
+    ['\n', true],
+  ])('knows whether a command has run after its shell got %j', async (input, hasRun) => {
+    await start(0);
+    const pending = new PendingFiles(live.dir);
+    const node = { id: live.idOf(0), host: '', port: 0, runId: 'old' };
+    const shell = spawn(`${pending.prologue}exit 7`, { shell: true, env: { TRIB_NODE_ID: node.id } });
+    pending.add(node, shell.pid ?? 0);
+    expect(pending.find(node.id)).toEqual({ runId: 'old', pid: shell.pid });
+    shell.stdin.end(input);
+    const [code] = await once(shell, 'exit');
+    expect([code === 7, pending.find(node.id) !== undefined]).toEqual([hasRun, hasRun]);
   });
 
   it('takes no command from a plan file, and reports the last lines of one that fails', async () => {

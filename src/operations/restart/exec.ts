@@ -12,9 +12,6 @@ import type { NodeToRestart, RestartMeans } from '../../runtime/restarts.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 
-/** Holds the shell until its process is recorded, and ends it if trib is killed before. */
-const gate = process.platform === 'win32' ? '' : 'read -r _ || exit; ';
-
 /** Throws a TribError ("usage") for an empty command. */
 export function restartMeansOf(flags: RestartFlags): RestartMeans {
   const command = flags.exec;
@@ -45,7 +42,7 @@ async function exec(
   const output = new OutputTail();
   try {
     const file = output.file ?? 'ignore';
-    const child = spawn(gate + command, {
+    const child = spawn(pending.prologue + command, {
       shell: true,
       detached: true,
       windowsHide: true,

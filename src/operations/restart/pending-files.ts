@@ -1,15 +1,29 @@
 /** Records beside the journal for which node a command was started, and as which process; never the command itself. */
+
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
+import { quoted } from '../../core/shell-words.ts';
 import type { NodeToRestart, PendingRestarts } from '../../runtime/restarts.ts';
+
+const hasPosixShell = process.platform !== 'win32';
 
 export class PendingFiles implements PendingRestarts {
   readonly #dir: string | undefined;
 
   constructor(dir: string | undefined) {
     this.#dir = dir;
+  }
+
+  /**
+   * Shell code to put before the command. It waits for a line, which trib sends after `add`, and then marks the record. So
+   * whenever trib is killed, a command has run only if its record is marked.
+   */
+  get prologue(): string {
+    if (!hasPosixShell || this.#dir === undefined) return '';
+    const file = `${quoted(this.#dir)}/"$TRIB_NODE_ID".restarting`;
+    return `read -r _ || exit; echo ' started' 2>/dev/null >>${file}; `;
   }
 
   add({ id, runId }: NodeToRestart, pid: number): void {
@@ -22,8 +36,9 @@ export class PendingFiles implements PendingRestarts {
   find(nodeId: string): ReturnType<PendingRestarts['find']> {
     const line = this.#withFile(nodeId, (file) => readFileSync(file, 'utf8'));
     if (line === undefined) return undefined;
-    const [runId = '', pid, startId = ''] = line.split(' ');
-    return { runId, pid: pid !== undefined && stillRuns(Number(pid), startId) ? Number(pid) : undefined };
+    const [runId = '', pid, startId = '', mark] = line.split(' ');
+    if (stillRuns(Number(pid), startId)) return { runId, pid: Number(pid) };
+    return mark === undefined && hasPosixShell ? undefined : { runId, pid: undefined };
   }
 
   remove(nodeId: string): void {
@@ -34,7 +49,7 @@ export class PendingFiles implements PendingRestarts {
   #withFile<T>(nodeId: string, use: (file: string) => T): T | undefined {
     if (this.#dir === undefined) return undefined;
     try {
-      return use(join(this.#dir, `${encodeURIComponent(nodeId)}.restarting`));
+      return use(join(this.#dir, `${nodeId}.restarting`));
     } catch {
       return undefined;
     }
