@@ -34,7 +34,7 @@ const maxHandOvers = 3;
 export function restart(step: Restart, context: StepContext): Promise<'done' | 'already'> {
   return observing(step.node, context, async (observer) => {
     await untilEarlierOrdersEnd(step, observer);
-    if (!(await prepare(step, observer))) {
+    if (restartedNode(step, observer.topology) !== undefined || !(await prepare(step, observer))) {
       await untilReady(step, step.keys, observer);
       return 'already';
     }

@@ -125,7 +125,8 @@ for (const [from, to, version] of [
           let kills = 0;
           for (let program = scene.start(); ; program = await killAndResume(program, scene)) {
             await untilPrinted(program, 'step-started');
-            await setTimeout(random.below(2000));
+            // Later runs get longer, since each first checks the nodes that are done.
+            await setTimeout(random.below(2000 + 200 * kills));
             if (program.hasEnded || program.stdout.includes('"index":8')) return program;
             expect(++kills, `no progress: ${program.stdout.slice(-1500)}`).toBeLessThan(25);
           }
