@@ -120,7 +120,7 @@ export const commandScene: Scene = {
     },
     'trib status': { before: [localCluster] },
     'trib status --dir ./cluster --json': { before: [`${localCluster} --dir ./cluster`] },
-    'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379': { ...withMasters, until: /Following/ },
+    'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379': { ...withMasters, input: 'yes\n', until: /Following/ },
     'trib sync 127.0.0.1:7000 --from 127.0.0.1:6379 --cutover': withMasters,
     'trib verify 127.0.0.1:7000 --from 127.0.0.1:6379': {
       fresh: masters,

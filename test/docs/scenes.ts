@@ -148,7 +148,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
           'redis-cli -c -u redis://10.0.0.1:6379 set name trib',
         ],
       },
-      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379': { until: /Following/ },
+      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379': { input: 'yes\n', until: /Following/ },
     },
   },
 
