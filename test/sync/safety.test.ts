@@ -90,6 +90,28 @@ describe('the target of a sync', () => {
     expect(await scene.differences()).toEqual([]);
   });
 
+  it('gets exact expiries again after MIGRATE has shifted them', async () => {
+    await using scene = await fromServer(bundled);
+    const [first, second] = scene.target.masters as [TestNode, TestNode];
+    const moveSlowly = async (to: TestNode): Promise<void> => {
+      const slot = await scene.target.openSlot('b', to, { moved: [] });
+      await to.call('CLIENT', 'PAUSE', 300, 'WRITE');
+      await slot.finish();
+    };
+    await scene.from.call('SET', 'b', 'x', 'EX', 9000);
+    await scene.sync();
+    await moveSlowly(second);
+    expect(await scene.verify()).toMatchObject({ differences: [{ name: 'b', kind: 'ttl' }] });
+    expect(await scene.verify({ ttlToleranceMs: 60_000 })).toMatchObject({ differences: [] });
+    expect(await scene.sync()).toMatchObject({ written: 1, isContinued: true });
+    expect(await scene.differences()).toEqual([]);
+
+    await scene.follow();
+    await moveSlowly(first);
+    await until(() => scene.written === 3, 'the third copy');
+    expect(await scene.differences()).toEqual([]);
+  });
+
   it('gets its keys again after a master has restarted empty', async () => {
     await using scene = await fromServer(bundled);
     await scene.fill(200);

@@ -11,14 +11,18 @@ import { verify } from './run.ts';
 
 export async function runVerify(
   words: readonly string[],
-  flags: SyncFlags & { readonly 'max-lag'?: number | undefined },
+  flags: SyncFlags & {
+    readonly 'max-lag'?: number | undefined;
+    readonly 'ttl-tolerance'?: number | undefined;
+  },
   openSession: (endpoints: readonly Endpoint[], source: Endpoint | undefined) => Promise<Session>,
 ): Promise<void> {
   const seeds = seedsOf(words);
   const { from = '' } = flags;
   const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
   const given = isFolder ? undefined : await sourceOf(flags);
-  const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), maxLagMs: flags['max-lag'] };
+  const limits = { maxLagMs: flags['max-lag'], ttlToleranceMs: flags['ttl-tolerance'] };
+  const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), ...limits };
   await play(await openSession(seeds, given?.source[0]), { output }, (options) =>
     verify({ ...options, ...request }),
   );

@@ -27,6 +27,11 @@ export class Verify extends TribCommand {
       min: 0,
       max: 3_600_000,
     }),
+    'ttl-tolerance': milliseconds({
+      summary: 'How far the expiries of a key may be apart, as after MIGRATE; 0 by default.',
+      min: 0,
+      max: 3_600_000,
+    }),
     ...syncFlags,
     yes: consentGiven,
   };

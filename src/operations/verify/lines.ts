@@ -8,6 +8,8 @@ import type { TribEvent } from '../../runtime/events.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 
 const maxShown = 100;
+const ttlHint =
+  'A reshard or an import shifts expiries by some milliseconds. To accept that, use --ttl-tolerance 1s.';
 
 const texts: Record<DataDifference['kind'], string> = {
   missing: 'missing on the target',
@@ -50,5 +52,6 @@ function resultLines(
     `${paint('red', error)} ${counted(differenceCount, 'difference')} in ${compared}:`,
     ...differences.slice(0, maxShown).map(({ name, kind }) => `    - ${name}: ${texts[kind]}`),
     ...(more > 0 ? [`    and ${more} more; --json lists ${differences.length}`] : []),
+    ...(differences.some(({ kind }) => kind === 'ttl') ? [ttlHint] : []),
   ];
 }

@@ -6,7 +6,7 @@ import { readItems } from '../../transfer/backup/verify.ts';
 import { readKeys } from '../../transfer/live/read-keys.ts';
 import { idOfKey, nameOfKey } from '../../transfer/live/scope.ts';
 import type { Entry, KeyName } from '../../transfer/write/entries.ts';
-import { differenceBetween, type Findings } from './run-findings.ts';
+import type { Findings } from './run-findings.ts';
 import type { Reading } from './run-reading.ts';
 
 /** Throws a TribError. */
@@ -27,7 +27,7 @@ export async function compareBackup(
       const { nowMs } = target;
       for (const [index, entry] of saved.entries()) {
         checksums[count++] = checksumOf(entry);
-        const kind = differenceBetween(entry, found[index] as Entry, nowMs);
+        const kind = findings.differenceBetween(entry, found[index] as Entry, nowMs);
         if (kind !== undefined) findings.addDifference(nameOfKey(entry), kind);
       }
       reading.count(saved.length);

@@ -13,11 +13,28 @@ export class Findings {
   readonly #differences = new Map<string, DataDifference>();
   readonly #changing = new Set<string>();
   readonly #unnamed = { differences: 0, changing: 0 };
+  readonly #ttlToleranceMs: number;
   keys = 0;
+
+  constructor(ttlToleranceMs: number) {
+    this.#ttlToleranceMs = ttlToleranceMs;
+  }
 
   /** True if further differences are only counted. */
   get isFull(): boolean {
     return this.#differences.size >= maxNames;
+  }
+
+  /** Undefined if the two are equal at `nowMs` (Unix ms). */
+  differenceBetween(source: Entry, target: Entry, nowMs: number): DataDifference['kind'] | undefined {
+    // Within the tolerance, one side may have expired already.
+    const soonMs = nowMs + this.#ttlToleranceMs;
+    if (source.object === undefined) return isGone(target, soonMs) ? undefined : 'extra';
+    if (target.object === undefined) return isGone(source, soonMs) ? undefined : 'missing';
+    const ofValue = differenceOf(source.object, target.object, nowMs);
+    const [from, to] = [source.expireAtMs, target.expireAtMs];
+    const isNear = from === to || (from !== -1 && to !== -1 && Math.abs(from - to) <= this.#ttlToleranceMs);
+    return ofValue ?? (isNear ? undefined : 'ttl');
   }
 
   addDifference(name: string, kind: DataDifference['kind']): void {
@@ -39,18 +56,6 @@ export class Findings {
       changing: [...this.#changing].sort(),
     };
   }
-}
-
-/** Undefined if the two are equal at `nowMs` (Unix ms). */
-export function differenceBetween(
-  source: Entry,
-  target: Entry,
-  nowMs: number,
-): DataDifference['kind'] | undefined {
-  if (source.object === undefined) return isGone(target, nowMs) ? undefined : 'extra';
-  if (target.object === undefined) return isGone(source, nowMs) ? undefined : 'missing';
-  const ofValue = differenceOf(source.object, target.object, nowMs);
-  return ofValue ?? (source.expireAtMs === target.expireAtMs ? undefined : 'ttl');
 }
 
 /** Also true if the key or all of its fields have expired. */

@@ -6,7 +6,7 @@ import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { absentFrom, portionsOf, readKeys, type SizedKey, sizesOf } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { Entry } from '../../transfer/write/entries.ts';
-import { differenceBetween, type Findings } from './run-findings.ts';
+import type { Findings } from './run-findings.ts';
 import type { Reading } from './run-reading.ts';
 
 const maxSuspects = 20_000;
@@ -40,7 +40,7 @@ export async function compareLive(
       const nowMs = Math.max(source.nowMs, target.nowMs);
       for (const [index, key] of portion.entries()) {
         const states = sides.map((side): Entry | undefined => side[index]) as [Entry, Entry];
-        const kind = differenceBetween(...states, nowMs);
+        const kind = findings.differenceBetween(...states, nowMs);
         if (kind === undefined) continue;
         const digests = states.map(digestOf);
         const hasChanged = digests.map(

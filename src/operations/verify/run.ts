@@ -34,6 +34,8 @@ export interface VerifyOptions extends SeededOptions {
   readonly functions?: boolean;
   /** How long a key may differ from a live source before it is reported. */
   readonly maxLagMs?: number | undefined;
+  /** How far the expiries of a key may be apart; default 0. */
+  readonly ttlToleranceMs?: number | undefined;
 }
 
 const defaultMaxLagMs = 2000;
@@ -44,7 +46,7 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
   return withTools(options, async function* (tools) {
     const startMs = tools.clock.monotonicMs();
     const { source, fromMaster, seeds } = options;
-    const findings = new Findings();
+    const findings = new Findings(options.ttlToleranceMs ?? 0);
     try {
       yield* channel<TribEvent, void>((emit) => {
         const access = { ...accessOf(tools, options), emit };

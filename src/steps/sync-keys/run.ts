@@ -20,6 +20,8 @@ import { Syncer } from './syncer.ts';
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;
 const reportEveryMs = 250;
+/** A reshard of the target counts as finished when no slot has moved for this long. */
+const reshardQuietMs = 3000;
 
 /** Throws a TribError, and Interrupted, which is how following ends. */
 export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' | 'already'> {
@@ -128,6 +130,7 @@ class Sync {
     this.#enter('following');
     for (;;) {
       const nextMs = clock.monotonicMs() + roundMs;
+      this.#syncer.copyMovedSlots(reshardQuietMs);
       await this.#syncer.round();
       if (!this.#syncer.isScanning) await delay(clock, Math.max(0, nextMs - clock.monotonicMs()));
     }

@@ -95,6 +95,7 @@ export class Syncer {
   /** Resolves when the target has all writes that happened before the call. Throws a TribError, or Interrupted. */
   async catchUp(): Promise<void> {
     const { clock } = this.#context;
+    if (!this.isUrgent) this.copyMovedSlots(0);
     const goalMs = clock.monotonicMs();
     for (await this.round(); this.syncedMs < goalMs; await this.round())
       if (!this.isScanning) await delay(clock, deferredPauseMs);
@@ -103,6 +104,14 @@ export class Syncer {
   /** Throws a TribError, or Interrupted. */
   round(): Promise<void> {
     return patiently(this.#context, this.#step.source[0] as Address, () => this.#round());
+  }
+
+  /** Schedules the slots that have moved on the target, once none has moved for `quietMs`: each pass scans the source. */
+  copyMovedSlots(quietMs: number): void {
+    const { moved, movedMs } = this.#target;
+    if (moved.size === 0 || this.#context.clock.monotonicMs() < movedMs + quietMs) return;
+    this.#rescan(moved, new SlotSet(), this.changes.heardMs);
+    moved.clear();
   }
 
   /** Repeats reads outside a round until they succeed. A round in between adopts new masters. */
@@ -286,7 +295,11 @@ export class Syncer {
       this.#checkpoint.save({
         feeds: this.#feeds?.states ?? [],
         marks: this.#target.marks,
-        left: { copy: slotsTo('copy'), sweep: slotsTo('sweep'), keys: this.#leftKeys },
+        left: {
+          copy: [...slotsTo('copy'), ...this.#target.moved.ranges()],
+          sweep: slotsTo('sweep'),
+          keys: this.#leftKeys,
+        },
         cutover: this.#cutover,
         writes,
       });

@@ -1,6 +1,7 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
 import { ConnectionLost } from '../../client/command.ts';
-import type { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
@@ -22,6 +23,10 @@ export class Target {
   /** The replication IDs of the masters at the last `check`. */
   #masters = '';
   marks: readonly TargetMark[];
+  /** Slots that have moved to another master. MIGRATE shifts expiries by its delay, so their keys are copied again. */
+  readonly moved = new SlotSet();
+  /** Monotonic time of the last such move. */
+  movedMs = 0;
   /** What every master accepts. */
   payloadVersion = 0;
   maxPayloadBytes = usualMaxBytes;
@@ -44,13 +49,10 @@ export class Target {
     );
     this.maxPayloadBytes = Math.min(usualMaxBytes, ...settings.map(maxPayloadBytes)) - reserveBytes;
     this.#databases.clear();
-    const intact = this.marks.flatMap((mark) =>
-      shards.filter((shard) => hasWrites(shard, mark)).map((shard) => [shard, mark.slots] as const),
-    );
     // Keys that were on their way between two masters can be lost in any failover.
     const isSame = this.marks.every(({ id }) => shards.some(({ position }) => position.id === id));
-    onChange(isSame ? undefined : slotsInDoubt(intact));
-    this.marks = shards.map(markOf);
+    onChange(isSame ? undefined : this.#slotsInDoubt(shards));
+    this.#mark(shards, isSame);
     this.#masters = idsOf(shards);
   }
 
@@ -61,7 +63,7 @@ export class Target {
     const guards = shards.flatMap(({ address }) => (hasWritten && this.#context.guards?.of(address)) || []);
     await Promise.all(guards.map((guard) => guard.settle(this.#context)));
     for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
-    this.marks = shards.map(markOf);
+    this.#mark(shards, true);
   }
 
   /** Throws a TribError. */
@@ -75,10 +77,32 @@ export class Target {
     }
     return this.#databases.get(db) ?? true;
   }
+
+  #slotsInDoubt(shards: readonly Shard[]): SlotSet {
+    return slotsInDoubt(
+      this.marks.flatMap((mark) =>
+        shards.filter((shard) => hasWrites(shard, mark)).map((shard) => [shard, mark.slots] as const),
+      ),
+    );
+  }
+
+  #mark(shards: readonly Shard[], findsMoves: boolean): void {
+    const marks = shards.map(markOf);
+    const hasMoves = findsMoves && this.marks.length > 0 && slotsOf(marks) !== slotsOf(this.marks);
+    if (hasMoves && shards.some(({ info }) => infoVolatileKeys(info) > 0)) {
+      this.moved.addAll(this.#slotsInDoubt(shards));
+      this.movedMs = this.#context.clock.monotonicMs();
+    }
+    this.marks = marks;
+  }
 }
 
 function idsOf(shards: readonly Shard[]): string {
   return String(shards.map(({ position }) => position.id).sort());
+}
+
+function slotsOf(marks: readonly TargetMark[]): string {
+  return String(marks.map(({ id, slots }) => `${id} ${formatRanges(slots)}`).sort());
 }
 
 function markOf(shard: Shard): TargetMark {
