@@ -29,6 +29,8 @@ import type { TlsSettings } from './tls.ts';
 export interface ClientOptions {
   /** The database to select on every connection. Default: 0. */
   readonly database?: number;
+  /** Reads do not count as use of a key for LRU and LFU, where the server allows that. */
+  readonly noTouch?: boolean;
   readonly credentials: Credentials | undefined;
   /** Undefined: connect without TLS. */
   readonly tls: TlsSettings | undefined;
@@ -207,10 +209,11 @@ export class NodeClient {
   async #open(timeoutMs: number): Promise<Connection> {
     if (this.#closed)
       throw new ConnectionLost(`The connection to ${formatAddress(this.address)} was closed.`);
-    const { credentials, connectTimeoutMs, tls, database = 0 } = this.#options;
+    const { credentials, connectTimeoutMs, tls, database = 0, noTouch = false } = this.#options;
     const connection = await Connection.open(this.address, this.#clock, connectTimeoutMs, tls);
     if (credentials !== undefined) await this.#authenticate(connection, credentials, timeoutMs);
     if (database !== 0) await this.#select(connection, database, timeoutMs);
+    if (noTouch) await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);
     if (this.#closed) connection.close();
     this.#connection = connection;
     this.#hasConnected = true;

@@ -238,6 +238,16 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     expect(await master.call('CLUSTER', 'SETSLOT', 0, 'STABLE')).toBe('OK');
   });
 
+  it('leaves the idle times of the keys that it reads', async () => {
+    await using scene = await fromServer(engines);
+    await scene.fill(1);
+    const payload = (await scene.from.call('DUMP', 'key:0')) as Buffer;
+    await scene.from.call('RESTORE', 'key:0', 0, payload, 'REPLACE', 'IDLETIME', 5000);
+    await scene.sync();
+    await scene.verify();
+    expect(await scene.from.call('OBJECT', 'IDLETIME', 'key:0')).toBeGreaterThan(4000);
+  });
+
   it('refuses a target without room, and stops at its first evictions', async () => {
     await using scene = await fromServer(engines, [], {
       masters: 1,

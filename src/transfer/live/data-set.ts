@@ -63,7 +63,8 @@ export class DataSet {
 
   /** Opens its own connections, with the settings of `like`. Call `look` next. Throws a TribError. */
   static async open(like: ClientPool, seeds: readonly Address[], masterName?: string): Promise<DataSet> {
-    const pool = new ClientPool({ ...like.options, patienceMs: 0 }, like.clock);
+    // Reading every key would otherwise erase what a cache knows about their use.
+    const pool = new ClientPool({ ...like.options, patienceMs: 0, noTouch: true }, like.clock);
     try {
       return new DataSet(pool, await finderFor(pool, seeds, masterName));
     } catch (error) {
