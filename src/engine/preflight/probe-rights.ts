@@ -32,7 +32,7 @@ const queued = ['multi', 'cluster|bumpepoch', 'client|unpause', 'unlink'];
 function probeOf(command: string, key: string | Buffer = invalid): Command {
   if (command === 'migrate') return ['MIGRATE', invalid, 0, key, invalid, invalid];
   if (command.startsWith('restore')) return [command, key, invalid, invalid];
-  if (['exists', 'dump', 'unlink'].includes(command)) return [command, key];
+  if (['exists', 'dump', 'pttl', 'pexpiretime', 'unlink'].includes(command)) return [command, key];
   return [...command.split('|'), ...Array(argumentCounts[command] ?? 1).fill(invalid)];
 }
 

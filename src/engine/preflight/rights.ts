@@ -119,6 +119,7 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
           'scan',
           'exists',
           'dump',
+          versionOf(source?.info ?? target.info).major < 7 ? 'pttl' : 'pexpiretime',
           ...(locks ? ['config|get', 'config|set', 'client|pause', 'client|unpause'] : []),
         ),
         ...on(target, 'scan', 'exists', 'restore', 'unlink'),
