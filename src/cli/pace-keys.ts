@@ -26,7 +26,7 @@ const longestPauseMs = 10_000;
 
 /** Short moves end before the hint appears. */
 const hintAfterMs = 3000;
-const hint = 'Keys: p pauses or continues, +/- change the rate, </> the maximum pause.';
+const hint = 'Keys: p pauses or continues, +/- change the rate';
 
 export class PaceKeys {
   readonly #pace: Pace;
@@ -48,7 +48,8 @@ export class PaceKeys {
 
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
-    if (event.type === 'step-started' && pacedSteps.has(event.step.kind)) this.#start();
+    if (event.type === 'step-started' && pacedSteps.has(event.step.kind))
+      this.#start(event.step.kind === 'sync-keys' ? `${hint}.` : `${hint}, </> the maximum pause.`);
     if (event.type === 'keys-moved' || event.type === 'keys-written') this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;
     if (event.type === 'finished') this.stop();
@@ -63,12 +64,12 @@ export class PaceKeys {
     this.#release();
   }
 
-  #start(): void {
+  #start(keys: string): void {
     if (this.#isOn) return;
     this.#isOn = true;
     process.on('SIGCONT', this.#onContinue);
     this.#listen();
-    this.#hint = systemClock.after(hintAfterMs, () => this.#note(hint));
+    this.#hint = systemClock.after(hintAfterMs, () => this.#note(keys));
   }
 
   #listen(): void {

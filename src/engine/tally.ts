@@ -16,6 +16,8 @@ export class Tally {
   #writtenKeys = 0;
   #hasRefusal = false;
   #isInterrupted = false;
+  /** Keys of the source of a sync, at its last report. */
+  onSource: number | null = null;
   /** The error that stopped the plan. */
   failure: unknown;
 
@@ -59,6 +61,9 @@ export class Tally {
         break;
       case 'keys-written':
         this.#writtenKeys += event.keys;
+        break;
+      case 'sync-progress':
+        this.onSource = event.onSource;
         break;
       case 'replied':
         // A step that continues after a node failed reports the failure in this way.

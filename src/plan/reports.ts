@@ -36,6 +36,8 @@ export interface Account {
   /** By the targets during the operation. */
   readonly evicted: number;
   readonly leftOnSource: number | null;
+  /** Only for a sync of all keys, whose `sent` counts a key each time it changes. */
+  readonly onSource?: number;
   /** Escaped names of keys that were in flight when their target failed, and that the cluster does not have. */
   readonly missing: readonly string[];
 }
@@ -74,6 +76,8 @@ export interface SyncProgress {
   readonly deleted: number;
   /** Keys of the first copy; null if unknown, and afterwards. */
   readonly total: number | null;
+  /** Keys that the source has now; null with a pattern. */
+  readonly onSource: number | null;
   /** Changed keys that wait for the next round. */
   readonly waiting: number;
   /** Keys that the target cannot hold. */

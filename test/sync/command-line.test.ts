@@ -33,7 +33,7 @@ it('cuts over from a source with its own password and TLS, and prints a command 
     code: 0,
     ok: true,
     written: 2,
-    account: { sent: 2, found: 2 },
+    account: { sent: 2, onSource: 2, found: 2 },
   });
   const files = readdirSync(scene.dir).map((name) => readFileSync(join(scene.dir, name)));
   expect(stdout + files).not.toContain('secret');
@@ -57,7 +57,7 @@ it('obeys --rate and trib pace, and continues after kill -9 and Ctrl-C', needs('
   try {
     await until(() => running.stdout.includes('>>> Sync'), 'the start');
     const { jobs } = JSON.parse((await trib(['pace', target, '--json'])).stdout);
-    expect(jobs).toMatchObject([{ operation: 'sync', limits: { keysPerSecond: 10 } }]);
+    expect(jobs).toMatchObject([{ operation: 'sync', limits: { keysPerSecond: 10, maxPauseMs: null } }]);
     expect(jobs[0].keys.done).toBeLessThan(1000);
     await trib(['pace', target, '--rate', '1000000']);
     await until(() => running.stdout.includes('Following, lag'), 'the end of the copy');
@@ -73,7 +73,7 @@ it('obeys --rate and trib pace, and continues after kill -9 and Ctrl-C', needs('
     code: 130,
     stderr: expect.stringContaining('run the same command again'),
   });
-  expect(again.stdout).toContain('Keys: 5 sent, 3000 found');
+  expect(again.stdout).toContain('Keys: 5 sent, 3000 on the source, 3000 found');
   expect((await trib([...words, '--cutover'])).stdout).toContain(
     '[OK] The cutover is complete: 0 keys copied',
   );

@@ -161,6 +161,7 @@ function addAccounts(earlier: Account | undefined, later: Account): Account {
     found: found === null || later.found === null ? null : found + later.found,
     evicted: evicted + later.evicted,
     leftOnSource: later.leftOnSource,
+    ...(later.onSource !== undefined && { onSource: later.onSource }),
     missing: [...missing, ...later.missing],
   };
 }

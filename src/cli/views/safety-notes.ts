@@ -41,10 +41,11 @@ function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstim
 }
 
 /** Nothing if no key was involved. */
-export function accountNotes({ sent, found, evicted, leftOnSource }: Account): Note[] {
-  if (sent + evicted + (leftOnSource ?? 0) === 0) return [];
+export function accountNotes({ sent, found, evicted, leftOnSource, onSource }: Account): Note[] {
+  if (sent + evicted + (leftOnSource ?? onSource ?? 0) === 0) return [];
   const parts = [
     `${sent} sent`,
+    ...(onSource === undefined ? [] : [`${onSource} on the source`]),
     ...(found === null ? [] : [`${found} found on the target`]),
     `${evicted} evicted`,
     ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),

@@ -19,6 +19,7 @@ export interface Counts {
   readonly sent: number;
   readonly found: number | null;
   readonly leftOnSource: number | null;
+  readonly onSource?: number;
   /** How many keys the targets have fewer than were sent, summed by slot if slots moved. */
   readonly shortfall: number;
 }
@@ -89,7 +90,7 @@ export class Recount {
   }
 
   /** A sync overwrites and deletes keys, and its target may have other masters by now. */
-  async #countCluster({ sentKeys }: Tally): Promise<Counts> {
+  async #countCluster({ sentKeys, onSource }: Tally): Promise<Counts> {
     const infos = await Promise.all(
       slotHolders(await this.topology()).map(({ address }) => this.infoAt(address)),
     );
@@ -97,7 +98,13 @@ export class Recount {
       infos.length === 0
         ? null
         : sumOf(infos.map((info) => (info === undefined ? null : infoKeyCount(info))));
-    return { sent: sentKeys, found, leftOnSource: null, shortfall: 0 };
+    return {
+      sent: sentKeys,
+      found,
+      leftOnSource: null,
+      ...(onSource !== null && { onSource }),
+      shortfall: 0,
+    };
   }
 
   /** Imported keys are in all slots, among others, so only the growth of the masters shows them. */

@@ -28,6 +28,8 @@ export const pacedSteps: ReadonlySet<Step['kind']> = new Set([
   'sync-keys',
 ]);
 
+const noPauseInSync = 'A sync does not use MIGRATE, so --max-pause does not apply to it.';
+
 export class Job {
   readonly #tools: JobTools;
   readonly #progress: JobProgress;
@@ -77,7 +79,12 @@ export class Job {
     if (!steps.some(({ kind }) => pacedSteps.has(kind)))
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
     this.#tools.pace.change(change);
+    if (this.#isSync) return change.maxPauseMs === undefined ? [] : [noPauseInSync];
     return this.#progress.isByServers ? notesForServers(change) : [];
+  }
+
+  get #isSync(): boolean {
+    return this.#plan?.operation === 'sync';
   }
 
   #describe(): RunningJob {
@@ -89,7 +96,7 @@ export class Job {
       host: hostname(),
       pid: process.pid,
       ...{ slots, keys, keysPerSecond },
-      limits: this.#tools.pace.limits,
+      limits: { ...this.#tools.pace.limits, ...(this.#isSync && { maxPauseMs: null }) },
     };
   }
 }

@@ -102,6 +102,8 @@ class Sync {
       return 'done';
     } finally {
       reporting.cancel();
+      // The account takes its count of the source from the last report.
+      this.#report();
       this.#ended.abort();
       syncer.close();
       await syncer.saveEnd();
@@ -147,19 +149,19 @@ class Sync {
   }
 
   #report(): void {
-    const { syncedMs, deleted, changes, obstacles } = this.#syncer;
+    const { syncedMs, deleted, changes, obstacles, ends } = this.#syncer;
+    const { scope, source } = ends;
     const lagMs = Number.isFinite(syncedMs) ? Math.round(this.#context.clock.monotonicMs() - syncedMs) : null;
     const isFirstCopy = this.#phase === 'copying' && !this.#isContinued && this.#step.match === undefined;
     this.#context.emit({
       type: 'sync-progress',
       phase: lagMs === null ? 'copying' : this.#phase,
-      ...{
-        written: this.#written,
-        deleted,
-        waiting: changes.keyCount,
-        refused: obstacles.keys.length,
-        lagMs,
-      },
+      written: this.#written,
+      deleted,
+      onSource: scope.match === undefined ? scope.countIn(source.shards) : null,
+      waiting: changes.keyCount,
+      refused: obstacles.keys.length,
+      lagMs,
       total: isFirstCopy ? this.#step.keys : null,
     });
   }

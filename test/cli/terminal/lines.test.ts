@@ -3,6 +3,7 @@ import { play } from '../../../src/cli/play.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { planLines } from '../../../src/cli/views/terminal/plans.ts';
+import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
 import { systemClock } from '../../../src/core/clock.ts';
@@ -39,6 +40,21 @@ describe('lines on a terminal', () => {
   afterEach(() => {
     vi.restoreAllMocks();
     process.exitCode = 0;
+  });
+
+  it('say why a sync waits, until it advances', () => {
+    const progress = new Progress(session, () => 0);
+    const counts = { written: 7, deleted: 0, total: null, onSource: 7, waiting: 0, refused: 0 };
+    const lineAt = (lagMs: number) =>
+      progress.saw({ type: 'sync-progress', phase: 'following', ...counts, lagMs });
+    lineAt(900);
+    progress.saw({
+      type: 'retrying',
+      node: { host: '127.0.0.1', port: 7000 },
+      reason: 'waiting for a replica',
+    });
+    expect(lineAt(1200)).toBe('Following, lag 1.2 s: waiting for a replica');
+    expect(lineAt(100)).toBe('Following, lag 0.1 s, 7 keys copied');
   });
 
   it('do not count the time until the operator answers', async () => {

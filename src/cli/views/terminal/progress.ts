@@ -34,6 +34,8 @@ export class Progress {
   #samples: Sample[] = [];
   #pace: Paced | undefined;
   #sync: SyncProgress | undefined;
+  /** Why a sync waits. Its next report would replace that line at once. */
+  #stall: string | undefined;
 
   constructor(session: Session, nowMs: () => number) {
     this.#session = session;
@@ -63,7 +65,11 @@ export class Progress {
       case 'progress':
         this.#parts.saw(event);
         return this.#slots > 0 ? this.#moving() : this.#parting();
+      case 'retrying':
+        this.#stall = event.reason;
+        return undefined;
       case 'sync-progress':
+        if (hasAdvanced(this.#sync, event)) this.#stall = undefined;
         this.#sync = event;
         return this.#syncing(event);
       case 'paced':
@@ -77,6 +83,7 @@ export class Progress {
 
   #syncing(progress: SyncProgress): string {
     const { written, total } = progress;
+    if (this.#stall !== undefined) return `${syncText(progress).slice(0, 2).join(', ')}: ${this.#stall}`;
     if (total === null || written >= total) return [...syncText(progress), ...this.#paceWords()].join(', ');
     return this.#line(written / total, [`${short(written)}/${short(total)} keys`]);
   }
@@ -132,6 +139,11 @@ export class Progress {
     const [elapsedMs, gained] = [atMs - first.atMs, share - first.share];
     return elapsedMs < minWindowMs || gained <= 0 ? undefined : (elapsedMs / gained) * (1 - share);
   }
+}
+
+function hasAdvanced(before: SyncProgress | undefined, { written, deleted, lagMs }: SyncProgress): boolean {
+  const hasLessLag = lagMs !== null && lagMs < (before?.lagMs ?? Number.POSITIVE_INFINITY);
+  return hasLessLag || written !== before?.written || deleted !== before.deleted;
 }
 
 /** "99999", "123k", "4.5M" */
