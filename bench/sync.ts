@@ -1,6 +1,6 @@
 /**
  * Measures restore and sync from a Redis 8.8 server to three masters of Valkey 9.1, with values of 100 bytes. The peer
- * is `redis-cli --pipe`, which sends prepared RESTORE commands to one master after the other.
+ * is `redis-cli --pipe`, which sends prepared RESTORE commands to one master after the other, or to all at once.
  */
 
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -46,6 +46,7 @@ async function copyRows(scene: Bench): Promise<Row[]> {
   );
   const ways = [
     () => timeCommand('sh', ['-ec', pipes.join('\n')]),
+    () => timeCommand('sh', ['-c', `${pipes.join(' & ')} & wait`]),
     () => trib('restore', String(dir), target, '--yes'),
     () => trib(...syncWords(scene), '--once'),
   ];
@@ -54,18 +55,21 @@ async function copyRows(scene: Bench): Promise<Row[]> {
     for (const [index, way] of ways.entries()) {
       await scene.target.flush();
       times[index]?.push(way());
-      if (round === 0 && index > 0) trib('verify', ...scene.words);
+      if (round === 0) trib('verify', ...scene.words);
     }
   }
-  const [peerMs = 0, ...ours] = times.map(median);
-  return ours.map((oursMs, index) => ({
-    name: `${index === 0 ? 'restore' : 'sync --once'} of a million keys; redis-cli --pipe`,
-    ours: milliseconds(oursMs),
-    peer: milliseconds(peerMs),
-    figure: `${(oursMs / peerMs).toFixed(2)} x`,
-    goal: '<= 2 x',
-    met: oursMs <= 2 * peerMs,
-  }));
+  const [inTurnMs = 0, atOnceMs = 0, ...ours] = times.map(median);
+  const peers = { 'redis-cli --pipe': inTurnMs, 'three of them at once': atOnceMs };
+  return ours.flatMap((oursMs, index) =>
+    Object.entries(peers).map(([peer, peerMs]) => ({
+      name: `${index === 0 ? 'restore' : 'sync --once'} of a million keys; ${peer}`,
+      ours: milliseconds(oursMs),
+      peer: milliseconds(peerMs),
+      figure: `${(oursMs / peerMs).toFixed(2)} x`,
+      goal: '<= 2 x',
+      met: oursMs <= 2 * peerMs,
+    })),
+  );
 }
 
 async function writeRestores({ source, target, dir }: Bench): Promise<void> {
