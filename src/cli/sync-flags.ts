@@ -68,6 +68,12 @@ export interface GivenSource {
 export async function sourceOf(flags: SyncFlags): Promise<GivenSource> {
   if (!flags.from) throw new TribError('usage', 'Missing --from HOST:PORT, a node of the source.');
   const source = parseEndpoints([flags.from]);
+  // The URL of an application often names its database, and ignoring that would select other keys.
+  const [, database] = /:\/\/[^/]*\/([1-9]\d*)(?:[?,\s]|$)/.exec(flags.from) ?? [];
+  if (database !== undefined)
+    throw new TribError('usage', `--from cannot select database ${database}: keys keep their database.`, {
+      hint: `Leave out /${database}. To choose keys, use --match.`,
+    });
   const byUrl = source.some(({ tls }) => tls);
   const own: TlsFlags = {
     tls: flags['from-tls'],
