@@ -76,7 +76,7 @@ export interface SyncProgress {
   readonly deleted: number;
   /** Keys of the first copy; null if unknown, and afterwards. */
   readonly total: number | null;
-  /** Keys that the source has now; null with a pattern. */
+  /** Keys that the source has now; null with a pattern, or if unknown. */
   readonly onSource: number | null;
   /** Changed keys that wait for the next round. */
   readonly waiting: number;

@@ -213,7 +213,7 @@ export class Copier {
       const [answer] = (await this.#execute([{ ...name, commands }])) as [Answer];
       const { message = '' } = answer.replies.find((reply) => reply instanceof ReplyError) ?? {};
       if (isOutOfMemory(message))
-        throw outOfMemory(answer.moment.address, `It refused the key ${nameOfKey(name)}.`);
+        throw outOfMemory(answer.moment.address, `it refused the key ${nameOfKey(name)}.`);
       if (isUnknownCommand(message))
         throw new TribError('unsafe', `The target lacks the command ${commands.at(-1)?.[0]}`);
       accepted(answer, ...commands.map(([command]) => String(command)));

@@ -1,7 +1,7 @@
 /** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
 
 import { setMaxListeners } from 'node:events';
-import { delay } from '../../core/clock.ts';
+import { delay, within } from '../../core/clock.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -20,6 +20,7 @@ import { Syncer } from './syncer.ts';
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;
 const reportEveryMs = 250;
+const lastLookMs = 1000;
 /** A reshard of the target counts as finished when no slot has moved for this long. */
 const reshardQuietMs = 3000;
 
@@ -102,11 +103,9 @@ class Sync {
       return 'done';
     } finally {
       reporting.cancel();
-      // The account takes its count of the source from the last report.
-      this.#report();
       this.#ended.abort();
       syncer.close();
-      await syncer.saveEnd();
+      await Promise.all([syncer.saveEnd(), this.#reportEnd()]);
     }
   }
 
@@ -148,7 +147,13 @@ class Sync {
     this.#report();
   }
 
-  #report(): void {
+  /** The account takes its count of the source from this report. */
+  async #reportEnd(): Promise<void> {
+    const looking = this.#syncer.ends.source.look().catch(() => undefined);
+    this.#report((await within(this.#context.clock, lastLookMs, looking)) !== undefined);
+  }
+
+  #report(isSourceKnown = true): void {
     const { syncedMs, deleted, changes, obstacles, ends } = this.#syncer;
     const { scope, source } = ends;
     const lagMs = Number.isFinite(syncedMs) ? Math.round(this.#context.clock.monotonicMs() - syncedMs) : null;
@@ -158,7 +163,7 @@ class Sync {
       phase: lagMs === null ? 'copying' : this.#phase,
       written: this.#written,
       deleted,
-      onSource: scope.match === undefined ? scope.countIn(source.shards) : null,
+      onSource: isSourceKnown && scope.match === undefined ? scope.countIn(source.shards) : null,
       waiting: changes.keyCount,
       refused: obstacles.keys.length,
       lagMs,

@@ -209,7 +209,7 @@ export class KeySender {
     }
     const name = formatAddress(address);
     const key = escapeBytes(Buffer.from(entry.key, 'latin1'));
-    if (isOutOfMemory(reply.message)) throw outOfMemory(address, `It refused the key "${key}".`);
+    if (isOutOfMemory(reply.message)) throw outOfMemory(address, `it refused the key "${key}".`);
     if (!isUnreadablePayload(reply.message)) throw refusal(address, [commandOf(entry)], reply);
     if (this.#destination.onUnreadable === undefined) {
       throw new TribError('failed', `${name} cannot restore the key "${key}": ${reply.message}.`, {
