@@ -39,13 +39,13 @@ export function leftOf(plan: Plan, topology: Topology): Left {
   return {
     slots: slotsToMove - slotsAtTarget(plan, topology).size,
     slotsOfPlan: slotsToMove,
-    steps: plan.steps.filter((step) => !isDone(step, topology, doubtful)).length,
+    steps: plan.steps.filter((step) => !isDone(step, plan, topology, doubtful)).length,
     isHalfDone: [...slotsOfPlan(plan)].some((slot) => doubtful.has(slot)),
   };
 }
 
 /** Also false if the cluster does not show whether the step is done. */
-function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
+function isDone(step: Step, plan: Plan, topology: Topology, doubtful: SlotSet): boolean {
   switch (step.kind) {
     case 'wait-agreement':
     case 'wait-serving':
@@ -73,8 +73,12 @@ function isDone(step: Step, topology: Topology, doubtful: SlotSet): boolean {
       return nodeById(topology, step.node.id)?.masterId === step.master.id;
     case 'restart':
       return restartedNode(step, topology) !== undefined;
-    case 'fail-back':
-      return nodeById(topology, step.node.id)?.role === 'master';
+    case 'fail-back': {
+      // Until its restart, the node is a master because it has not handed over yet.
+      const restart = plan.steps.find((each) => each.kind === 'restart' && each.node.id === step.node.id);
+      const isRestarted = restart === undefined || isDone(restart, plan, topology, doubtful);
+      return isRestarted && nodeById(topology, step.node.id)?.role === 'master';
+    }
     case 'failover':
       return nodeById(topology, step.replica.id)?.role === 'master';
     default:

@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Journal } from '../../src/cli/journal.ts';
+import { leftOf } from '../../src/cli/left-of-plan.ts';
 import { quoted } from '../../src/core/shell-words.ts';
 import { apply, type Plan, type RestartOptions, restart, type TribEvent } from '../../src/index.ts';
 import { PendingFiles } from '../../src/operations/restart/pending-files.ts';
@@ -122,6 +123,14 @@ describe('trib restart', () => {
     await expect(run({ restartNode, allowDataLoss: true })).rejects.toThrow('has no replica');
     await expect(run({ restartNode, allowDowntime: true })).rejects.toThrow('discards its 1 key');
     await expectRestored();
+  });
+
+  it('counts the return of a role as left until its master was restarted', async () => {
+    await start(1);
+    const left: number[] = [];
+    for await (const event of restart({ seeds: [seed], dryRun: true }))
+      if (event.type === 'planned') left.push(leftOf(event.plan, event.topology).steps);
+    expect(left).toEqual([3]);
   });
 
   it('refuses a shard that needs all its replicas for writes', async () => {
