@@ -1,6 +1,7 @@
 /** Sums the progress of parts that run in parallel, such as files or nodes. */
 
 import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
@@ -48,8 +49,8 @@ export function syncText({ phase, written, deleted, total, refused, lagMs }: Syn
   return [
     phases[phase],
     ...(lagMs === null ? [] : [`lag ${(lagMs / 1000).toFixed(1)} s`]),
-    ...(refused === 0 ? [] : [`${refused} keys refused`]),
-    `${written}${total === null || written > total ? '' : ` of ${total}`} keys copied`,
+    ...(refused === 0 ? [] : [`${counted(refused, 'key')} refused`]),
+    `${total === null || written > total ? counted(written, 'key') : `${written} of ${counted(total, 'key')}`} copied`,
     ...(deleted === 0 ? [] : [`${deleted} deleted`]),
   ];
 }
