@@ -4,14 +4,17 @@
  * Source: Redis replication.c syncCommand, redis-cli.c getRDB.
  */
 
+import { pollFor } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { parseInfo } from '../protocol/text/info.ts';
 import {
   announcedReplicaVersion,
   isAccessDenied,
   vectorSetCapability,
 } from '../protocol/text/server-replies.ts';
 import type { Command } from './command.ts';
+import type { Connection } from './connection.ts';
 import type { NodeClient } from './node-client.ts';
 import { type ReaderOptions, SocketReader } from './socket-reader.ts';
 
@@ -37,10 +40,14 @@ const preparations: readonly Command[] = [
   ['REPLCONF', 'capa', 'eof', 'capa', vectorSetCapability],
 ];
 
-/** Takes over the connection of `client`. Resolves when the transfer begins. Throws a TribError. */
+/**
+ * Takes over the connection of `client`. Resolves when the transfer begins. The snapshot is never older than the call.
+ * Throws a TribError.
+ */
 export async function readSnapshot(client: NodeClient, options: ReaderOptions): Promise<Snapshot> {
   const connection = await client.connect();
   for (const command of preparations) await connection.send([command], options.silenceMs);
+  await untilNoSave(connection, options);
   const reader = new SocketReader(client.address, connection.detach(), options);
   try {
     reader.send(['SYNC']);
@@ -56,6 +63,19 @@ export async function readSnapshot(client: NodeClient, options: ReaderOptions): 
     reader.close();
     throw error;
   }
+}
+
+/** A server that is saving a file for another client would answer SYNC with that file, which lacks later writes. */
+async function untilNoSave(
+  connection: Connection,
+  { clock, silenceMs, signal }: ReaderOptions,
+): Promise<void> {
+  await pollFor(clock, { timeoutMs: Number.POSITIVE_INFINITY, pauseMs: 5, longestPauseMs: 200 }, async () => {
+    const [info] = await connection.send([['INFO', 'persistence']], silenceMs);
+    return (
+      signal?.aborted === true || parseInfo(String(info)).get('rdb_bgsave_in_progress') !== '1' || undefined
+    );
+  });
 }
 
 function snapshotError(address: Address, header: string): TribError {

@@ -22,7 +22,7 @@ async function received(
   options: { silenceMs?: number; signal?: AbortSignal } = {},
 ): Promise<string> {
   server ??= await scriptedServer((words, socket) => {
-    if (words[0] === 'REPLCONF') return '+OK\r\n';
+    if (words[0] !== 'SYNC') return '+OK\r\n';
     void writeAll(socket, current.pieces).then(() => current.after === 'end' && socket.end());
     return undefined;
   });

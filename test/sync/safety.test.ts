@@ -1,6 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
+import { readSnapshot } from '../../src/client/snapshot.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
 import { releaseSource } from '../../src/operations/sync/run.ts';
@@ -236,6 +238,29 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     expect(await scene.differences()).toEqual([]);
     expect(await scene.from.call('WAIT', 1, 1100)).toBe(0);
     expect(await master.call('CLUSTER', 'SETSLOT', 0, 'STABLE')).toBe('OK');
+  });
+
+  it('does not share a snapshot that is older than its stream', async () => {
+    await using scene = await fromServer(engines, [
+      '--repl-diskless-sync',
+      'no',
+      '--rdb-key-save-delay',
+      '1000',
+    ]);
+    await scene.fill(1500);
+    const client = new NodeClient(
+      { host: '127.0.0.1', port: scene.source.port },
+      defaultClientOptions,
+      systemClock,
+    );
+    const backup = readSnapshot(client, { clock: systemClock, silenceMs: 60_000 });
+    await until(
+      async () => (await scene.source.info('rdb_bgsave_in_progress')) === '1',
+      'the first snapshot',
+    );
+    await scene.from.call('SET', 'key:1', 'second');
+    await Promise.all([scene.sync(), backup.then(({ close }) => close())]);
+    expect(await scene.differences()).toEqual([]);
   });
 
   it('leaves the idle times of the keys that it reads', async () => {
