@@ -313,7 +313,7 @@ export class Database {
     this.#memory = temporary.#memory;
     this.#memory.moveTo(this.#deps.memorySum);
     this.#expiring = temporary.#expiring;
-    if (this.#expiring.fields !== undefined) this.#expiring.fields.hooks = this.#hooks;
+    this.#expiring.moveTo(this.#deps);
     this.averageTtlMs = 0;
   }
 

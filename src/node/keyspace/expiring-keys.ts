@@ -18,11 +18,17 @@ export class ExpiringKeys {
 
   /** The hashes whose fields expire; undefined until there is one. */
   fields: FieldExpiry | undefined;
-  readonly #deps: Pick<DatabaseDeps, 'hooks' | 'hasher'>;
+  #deps: Pick<DatabaseDeps, 'hooks' | 'hasher'>;
 
   constructor(memory: MemoryAccount, deps: Pick<DatabaseDeps, 'hooks' | 'hasher'>) {
     this.#memory = memory;
     this.#deps = deps;
+  }
+
+  /** Call when the keys move from a temporary database to the real one. */
+  moveTo(deps: Pick<DatabaseDeps, 'hooks' | 'hasher'>): void {
+    this.#deps = deps;
+    if (this.fields !== undefined) this.fields.hooks = deps.hooks;
   }
 
   /** True if at least one hash has a field with a time to live. */

@@ -102,6 +102,17 @@ describe('fields with a time to live', () => {
     expect([...hash.fields()]).toEqual(['b']);
   });
 
+  it('are hidden and propagated in a data set that had none when it replaced another one', () => {
+    const keyspace = testKeyspace();
+    const { db, clock, told, activeExpiry } = keyspace;
+    db.replaceBy(db.makeTemporary());
+    const hash = addHash(keyspace, 'h', { a: 100, b: 0 });
+    clock.advance(101);
+    expect(hash.get('a')).toBeUndefined();
+    activeExpiry.cycle();
+    expect(told).toContain('HDEL h a');
+  });
+
   it('stay when their time to live was removed before they expired', () => {
     const keyspace = testKeyspace();
     const hash = addHash(keyspace, 'h', { a: 100, b: 100, c: 300 });
