@@ -11,7 +11,6 @@ import type { NodeRef } from './steps/step-kind.ts';
 export type { AssignSlots } from './steps/assign-slots.ts';
 export type { AnnounceSlots, DropClaim, TakeSlots } from './steps/claims.ts';
 export type { GatherKeys } from './steps/gather-keys.ts';
-export type { ImportKeys } from './steps/import-keys.ts';
 export { describeStep, type Step } from './steps/kinds.ts';
 export type { Meet, WaitJoined } from './steps/meet.ts';
 export type { MoveSlots } from './steps/move-slots.ts';
