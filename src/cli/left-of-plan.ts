@@ -44,16 +44,15 @@ export function leftOf(plan: Plan, topology: Topology): Left {
   };
 }
 
+/** False for waits, and for what only serves the steps after it. */
+export function isWorthResuming({ kind }: Step): boolean {
+  return !kind.startsWith('wait-') && kind !== 'copy-libraries';
+}
+
 /** Also false if the cluster does not show whether the step is done. */
 function isDone(step: Step, plan: Plan, topology: Topology, doubtful: SlotSet): boolean {
+  if (!isWorthResuming(step)) return true;
   switch (step.kind) {
-    case 'wait-agreement':
-    case 'wait-serving':
-    case 'wait-joined':
-    case 'wait-replica-sync':
-    // Only needed for the steps that follow it.
-    case 'copy-libraries':
-      return true;
     case 'move-slots': {
       const owned = SlotSet.fromRanges(nodeById(topology, step.target.id)?.slots ?? []);
       return [...SlotSet.fromRanges(step.slots)].every((slot) => owned.has(slot) && !doubtful.has(slot));

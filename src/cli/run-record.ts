@@ -3,12 +3,13 @@ import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { Conflict } from '../runtime/conflict.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { SOURCE_PASSWORD } from './environment.ts';
 import { goOnCommand, slotsLeft, stepsLeft } from './go-on.ts';
 import type { Journal } from './journal.ts';
-import { slotsAtTarget } from './left-of-plan.ts';
+import { isWorthResuming, slotsAtTarget } from './left-of-plan.ts';
 import type { Session } from './session.ts';
 
 /** `aim`: "To continue" */
@@ -20,6 +21,11 @@ function howLines(aim: string, goOn: readonly string[], session: Session): strin
   ];
   const needs = passwords.length === 0 ? '' : `, set ${passwords.join(' and ')} and run`;
   return [`${aim}${needs}:`, `  ${goOn.join(' && \\\n  ')}`];
+}
+
+/** The plan no longer fits the cluster, so it cannot be resumed. */
+function isOutdated(error: unknown): boolean {
+  return error instanceof Conflict || (error instanceof Error && isOutdated(error.cause));
 }
 
 export class RunRecord {
@@ -84,12 +90,14 @@ export class RunRecord {
     if (this.#plan?.operation === 'sync') return 'The target no longer follows the source.';
     const slots = slotsLeft(left, this.#movedBefore);
     if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
+    if (!left.some(isWorthResuming))
+      return 'Stopped: all changes are made, but not all nodes may know them yet.';
     return `Stopped: ${left.length} ${left.length === 1 ? 'step' : 'steps'} left.`;
   }
 
   goOn(left: readonly Step[]): string[] {
     const plan = this.#plan;
-    if (plan === undefined || left.length === 0) return [];
+    if (plan === undefined || !left.some(isWorthResuming)) return [];
     const { accessWords } = this.#session;
     const file = this.planFile;
     if (file === undefined) {
@@ -113,7 +121,7 @@ export class RunRecord {
       error.hint,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
-      ...this.howToGoOn(left),
+      ...(isOutdated(error) ? [] : this.howToGoOn(left)),
     ];
     return new TribError(error.code, error.message, {
       hint: hint.filter((line) => line !== undefined).join('\n'),

@@ -11,9 +11,11 @@ import { parseInfo } from '../protocol/text/info.ts';
 import {
   hasNoSuchDatabase,
   isAuthArityError,
+  isMaxClients,
   isSentinelInfo,
   needsNoPassword,
 } from '../protocol/text/server-replies.ts';
+import { Allowance } from './allowance.ts';
 import {
   type Command,
   ConnectionLost,
@@ -71,6 +73,9 @@ export class NoSuchDatabase extends TribError {
 
 export class NodeClient {
   readonly address: Address;
+  /** Shared by all clients that derive from the same first one. */
+  readonly allowance: Allowance;
+  readonly #first: NodeClient;
   readonly #options: ClientOptions;
   readonly #clock: Clock;
   /** Additional connections to the same node, by purpose. */
@@ -82,15 +87,18 @@ export class NodeClient {
   #hasConnected = false;
   #hasReplied = false;
 
-  constructor(address: Address, options: ClientOptions, clock: Clock) {
+  /** `first`: the client whose connection this one uses if the node cannot spare another. */
+  constructor(address: Address, options: ClientOptions, clock: Clock, first?: NodeClient) {
     this.address = address;
+    this.allowance = first?.allowance ?? new Allowance();
+    this.#first = first ?? this;
     this.#options = options;
     this.#clock = clock;
   }
 
   /** The credentials, if the node required them. */
   get acceptedCredentials(): Credentials | undefined {
-    return this.#usesPassword ? this.#options.credentials : undefined;
+    return this.#usesPassword || this.#first.#usesPassword ? this.#options.credentials : undefined;
   }
 
   get speaksTls(): boolean {
@@ -114,7 +122,7 @@ export class NodeClient {
   #sibling(purpose: string, options: ClientOptions): NodeClient {
     let client = this.#siblings.get(purpose);
     if (client === undefined) {
-      client = new NodeClient(this.address, options, this.#clock);
+      client = new NodeClient(this.address, options, this.#clock, this.#first);
       if (this.#closed) client.close();
       this.#siblings.set(purpose, client);
     }
@@ -156,7 +164,7 @@ export class NodeClient {
     const startMs = this.#clock.monotonicMs();
     for (let delayMs = firstRetryDelayMs; ; delayMs = Math.min(delayMs * 2, maxRetryDelayMs)) {
       try {
-        const replies = await (await this.connect(timeoutMs)).send(commands, timeoutMs);
+        const replies = await this.#send(commands, timeoutMs);
         this.#hasReplied = true;
         return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
       } catch (error) {
@@ -171,6 +179,31 @@ export class NodeClient {
         await delay(this.#clock, delayMs);
       }
     }
+  }
+
+  async #send(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
+    const lender = this.#lender;
+    if (lender === undefined || this.allowance.take(this)) {
+      try {
+        return await (await this.connect(timeoutMs)).send(commands, timeoutMs);
+      } catch (error) {
+        if (lender === undefined || !(error instanceof ConnectionLost && isMaxClients(error.message)))
+          throw error;
+        this.allowance.refused(this);
+      }
+    }
+    // A timeout closes the connection, and the requests of other clients may come first.
+    const sharedTimeoutMs = Math.max(timeoutMs, lender.#options.replyTimeoutMs);
+    const connection = await lender.connect(timeoutMs);
+    this.#hasConnected = true;
+    return connection.send(commands, sharedTimeoutMs);
+  }
+
+  /** The client whose connection can carry the requests of this one. */
+  get #lender(): NodeClient | undefined {
+    if (this.#first === this || this.#closed || this.#first.#closed) return undefined;
+    const lender = this.#first.in(this.#options.database ?? 0);
+    return lender === this ? undefined : lender;
   }
 
   /** If a port accepts connections but has never replied, it is probably a TLS port, so retry only briefly. */
@@ -202,6 +235,7 @@ export class NodeClient {
 
   close(): void {
     this.#closed = true;
+    this.allowance.release(this);
     this.#connection?.close();
     for (const client of this.#siblings.values()) client.close();
   }

@@ -10,26 +10,35 @@ export class ClientPool {
   readonly clock: Clock;
   readonly options: ClientOptions;
   readonly #clients = new Map<string, NodeClient>();
+  /** The pool that has the first connection to each node. */
+  readonly #main: ClientPool;
   #isClosed = false;
 
-  constructor(options: ClientOptions, clock: Clock) {
+  constructor(options: ClientOptions, clock: Clock, main?: ClientPool) {
+    this.#main = main ?? this;
     this.options = options;
     this.clock = clock;
   }
 
   /**
    * Returns the client of a node. Requests with their own `purpose` use a separate connection, so that others do not
-   * wait.
+   * wait, if the node can spare one (allowance.ts).
    */
   at(address: Address, purpose = ''): NodeClient {
     const name = `${formatAddress(address)} ${purpose}`;
     let client = this.#clients.get(name);
     if (client === undefined) {
-      client = new NodeClient(address, this.options, this.clock);
+      const isFirst = this.#main === this && purpose === '';
+      client = isFirst ? new NodeClient(address, this.options, this.clock) : this.separate(address);
       if (this.#isClosed) client.close();
       this.#clients.set(name, client);
     }
     return client;
+  }
+
+  /** Returns another client of a node, which the caller closes. */
+  separate(address: Address): NodeClient {
+    return new NodeClient(address, this.options, this.clock, this.#main.at(address));
   }
 
   /**
@@ -37,7 +46,8 @@ export class ClientPool {
    * retried for a while, since the node may be restarting. The caller closes the pool.
    */
   impatient(): ClientPool {
-    return new ClientPool({ ...this.options, patienceMs: 0, connectTimeoutMs: shortTimeoutMs }, this.clock);
+    const options = { ...this.options, patienceMs: 0, connectTimeoutMs: shortTimeoutMs };
+    return new ClientPool(options, this.clock, this.#main);
   }
 
   /** Later requests fail, so that none can keep the process alive. */

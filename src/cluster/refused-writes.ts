@@ -69,9 +69,7 @@ export function writeRefusalsOf(
       },
     });
   }
-  const wanted = Number(settings.get('min-replicas-to-write') ?? 0);
-  // The field is missing if the limit is not in force.
-  const good = infoNumber(info, 'min_slaves_good_slaves') ?? wanted;
+  const { good, wanted } = replicaQuota(info, settings);
   if (isLocked(settings)) {
     found.push({
       code: 'NOREPLICAS',
@@ -86,11 +84,18 @@ export function writeRefusalsOf(
     found.push({
       code: 'NOREPLICAS',
       reason: `${good} of the ${wanted} replicas that min-replicas-to-write requires are in sync (NOREPLICAS)`,
-      remedy: {
-        action: 'inspect',
-        text: 'Start its replicas again, or add one',
-        command: `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
-      },
+      remedy:
+        good + syncingReplicas(info) >= wanted
+          ? {
+              action: 'inspect',
+              text: 'Wait until its replicas have their first copy',
+              command: `trib wait ${seed} --for replicas`,
+            }
+          : {
+              action: 'inspect',
+              text: 'Start its replicas again, or add one',
+              command: `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
+            },
     });
   }
   if (isFull(info)) {
@@ -105,6 +110,22 @@ export function writeRefusalsOf(
     });
   }
   return found;
+}
+
+/** How many replicas are in sync, and how many a master requires for a write: at least one if CONFIG is denied. */
+export function replicaQuota(
+  info: InfoFields,
+  settings: ReadonlyMap<string, string> | undefined,
+): { readonly good: number; readonly wanted: number } {
+  // The field is missing if the limit is not in force.
+  const good = infoNumber(info, 'min_slaves_good_slaves');
+  if (good === undefined) return { good: 0, wanted: 0 };
+  return { good, wanted: Number(settings?.get('min-replicas-to-write') ?? 1) };
+}
+
+/** Replicas that are connected to a master, and wait for its snapshot or receive it. */
+export function syncingReplicas(info: InfoFields): number {
+  return [...info].filter(([name, link]) => /^slave\d+$/.test(name) && !link.includes('state=online')).length;
 }
 
 function isFull(info: InfoFields): boolean {

@@ -11,15 +11,17 @@ export interface HomeRequest {
   readonly except: ReadonlySet<string>;
   /** Replicas that each master gets in addition to its present ones, by ID. */
   readonly promised?: ReadonlyMap<string, number>;
+  /** True if a master without slots counts too: it may be about to get some. */
+  readonly mayBeEmpty?: boolean;
 }
 
 /**
- * Considers only masters that answer and that no node flags as failing; masters without slots only if none has slots.
- * Undefined if there is no such master.
+ * Considers only masters that answer and that no node flags as failing; masters without slots only if none has slots,
+ * or with `mayBeEmpty`. Undefined if there is no such master.
  */
 export function homeFor(
   topology: Topology,
-  { host, except, promised }: HomeRequest,
+  { host, except, promised, mayBeEmpty = false }: HomeRequest,
 ): ClusterNode | undefined {
   const able = mastersOf(topology).filter(
     ({ id, view, suspectedBy }) => view !== undefined && suspectedBy.length === 0 && !except.has(id),
@@ -28,7 +30,7 @@ export function homeFor(
   const replicaCount = ({ id }: ClusterNode): number =>
     replicasOf(topology, id).filter((replica) => !except.has(replica.id)).length + (promised?.get(id) ?? 0);
   let best: ClusterNode | undefined;
-  for (const node of serving.length > 0 ? serving : able) {
+  for (const node of serving.length > 0 && !mayBeEmpty ? serving : able) {
     if (best === undefined || isBetter(node, best)) best = node;
   }
   return best;
@@ -36,6 +38,7 @@ export function homeFor(
   function isBetter(node: ClusterNode, other: ClusterNode): boolean {
     const [count, otherCount] = [replicaCount(node), replicaCount(other)];
     if (count !== otherCount) return count < otherCount;
+    if (serving.includes(node) !== serving.includes(other)) return serving.includes(node);
     return node.address.host !== host && other.address.host === host;
   }
 }

@@ -6,15 +6,21 @@
 
 import type { Topology } from '../cluster/topology.ts';
 import type { Plan } from '../plan/plan.ts';
+import { rolesOf, weakenings } from '../plan/resilience.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import { Guards } from '../runtime/guards/guards.ts';
 import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
 import { type OperationOptions, stepContext, type Tools } from '../runtime/options.ts';
+import { surveyNow } from '../survey/survey.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
+import { untilReplicasSync } from './new-replicas.ts';
+import { atomicOf } from './preflight/choose-engine.ts';
+import type { Facts } from './preflight/facts.ts';
 import { Inspector } from './preflight/inspector.ts';
+import { resilienceRule } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
@@ -42,7 +48,9 @@ export async function* runPlan(
     await refuseBesideJobs(tools, topology);
 
   const inspector = new Inspector(tools, options);
-  const facts = await completePlan(given, topology, inspector, tools, options);
+  const complete = (): Promise<Facts> => completePlan(given, topology, inspector, tools, options);
+  const early = await complete();
+  const facts = (yield* untilReplicasSync(early, tools)) ? await complete() : early;
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) return tally.finished('done');
@@ -70,15 +78,25 @@ export async function* runPlan(
     yield* save(plan, options);
 
     const restarts = restartsOf(plan, present.topology, inspector, options);
-    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards, restarts }));
+    const atomic = atomicOf(present);
+    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards, restarts, atomic }));
 
     const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
     if (failure !== undefined) throw failure;
+    if (tally.isComplete && approved.some(({ rule }) => rule === resilienceRule.name))
+      yield* reportWeakenings(topology, tools);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     guards.close();
     claim.release();
   }
+}
+
+/** Repeats the warnings of the preflight as far as they have come true. */
+async function* reportWeakenings(before: Topology, tools: Tools): AsyncGenerator<TribEvent, void> {
+  const now = await surveyNow(before, tools);
+  for (const message of weakenings(rolesOf(before), rolesOf(now), 'done'))
+    yield { type: 'note', severity: 'warning', message };
 }
 
 async function* save(plan: Plan, { savePlan }: OperationOptions): AsyncGenerator<TribEvent, void> {

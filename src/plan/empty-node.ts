@@ -1,7 +1,9 @@
 /** Checks whether a node may join a cluster: it must be empty and not part of one. Pure. */
 import { badMixtureOf } from '../cluster/mixture.ts';
+import { isAlone } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 
 /** Like `refuseUsed`, for the nodes of a new cluster. */
 export function refuseAnyUsed(nodes: readonly ClusterNode[]): void {
@@ -12,8 +14,15 @@ export function refuseAnyUsed(nodes: readonly ClusterNode[]): void {
   const hint =
     first && areFormed
       ? `These nodes already form a cluster. Nothing was changed. See: trib check ${nameOfNode(first)}`
-      : undefined;
+      : adviceForRestored(nodes);
   for (const node of nodes) refuseUsed(node, hint);
+}
+
+/** A node that loads keys without a nodes.conf claims their slots. A repair of it alone would give it all slots. */
+function adviceForRestored(nodes: readonly ClusterNode[]): string | undefined {
+  const loaded = nodes.filter(({ view }) => (view?.keyCount ?? 0) > 0);
+  if (loaded.length < 2 || !nodes.every(isAlone)) return undefined;
+  return `Nothing was changed. ${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster. To rebuild it with these keys: trib fix ${loaded.map(nameOfNode).join(' ')}`;
 }
 
 /** Throws a TribError ("unsafe") that says what the node contains. */
@@ -28,9 +37,9 @@ export function refuseUsed(node: ClusterNode, hint?: string): void {
   throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is not empty: it ${reasons.join(' and ')}.`, {
     hint:
       hint ??
-      (others > 0 || node.slotCount > 0
+      (others > 0 || node.slotCount === SLOT_COUNT || (node.slotCount > 0 && keys === 0)
         ? `It is part of a cluster already. Use another node, or see that cluster: trib check ${nameOfNode(node)}`
-        : 'Use another node, or run FLUSHALL on this one if its data is not needed.'),
+        : `Use another node, or run FLUSHALL${node.slotCount > 0 ? ' and CLUSTER RESET' : ''} on this one if its data is not needed.`),
   });
 }
 

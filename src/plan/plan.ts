@@ -110,8 +110,8 @@ interface AnyPlan {
   /** The affected shards when the plan was made, needed to follow failovers. */
   readonly shards?: readonly Shard[];
   /**
-   * IDs of the nodes that were already evicting keys when the plan was made. A node that the plan itself has filled
-   * must not pass for a cache when the plan is resumed.
+   * IDs of the nodes that were already evicting keys when the plan was made, or get their keys from such nodes. Another
+   * node that the plan itself has filled must not pass for a cache when the plan is resumed.
    */
   readonly cacheIds?: readonly string[];
 }

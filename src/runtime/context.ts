@@ -6,6 +6,7 @@ import { type Clock, delay } from '../core/clock.ts';
 import type { MoveOptions, Step } from '../plan/plan.ts';
 import type { Shard } from '../plan/shards.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Pace } from './pace.ts';
@@ -18,6 +19,8 @@ export interface StepContext {
   /** Aborted when the operator interrupts: finish work in progress, start nothing new. */
   readonly signal: AbortSignal | undefined;
   readonly moveOptions: MoveOptions;
+  /** Set if slots move by atomic migration. */
+  readonly atomic?: Atomic | undefined;
   /** For concurrent steps: the turn to wait for before slots move. */
   readonly turn?: Turn | undefined;
   /** Limits the speed of all moves together; may change while they run. */
@@ -32,6 +35,13 @@ export interface StepContext {
   readonly allowDataLoss?: boolean | undefined;
   /** How long nodes may take to know each other, to agree and to serve clients. */
   readonly joinTimeoutMs: number;
+}
+
+/** The engine that the preflight has chosen. */
+export interface Atomic {
+  readonly dialect: ServerVersion['brand'];
+  /** True if MIGRATE may move the slots that the servers refuse to migrate. */
+  readonly mayFallBack: boolean;
 }
 
 /** For work that is not part of a plan. */

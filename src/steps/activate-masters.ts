@@ -61,8 +61,9 @@ async function untilReady(
         throw refusal(node.address, command, reply);
       return 'it does not know the owner of its slots yet';
     }
-    if (view.state === 'ok') return undefined;
-    return (await whyUnaware(view, node, holders, isNudged, context)) ?? 'it refuses clients';
+    // Without cluster-require-full-coverage, the state is "ok" before the node knows any slot or epoch.
+    const reason = await whyUnaware(view, node, holders, isNudged, context);
+    return reason ?? (view.state === 'ok' ? undefined : 'it refuses clients');
   });
 }
 

@@ -18,7 +18,12 @@ const dump = ['FUNCTION', 'DUMP'] as const;
 export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<'done' | 'already'> {
   const source = context.pool.at(step.source.address);
   const target = context.pool.at(step.target.address);
-  const wanted = await librariesOf(source);
+  const wanted = await visibleLibrariesOf(source);
+  if (wanted === undefined) {
+    const message = `${formatAddress(source.address)} refuses FUNCTION LIST, so no function libraries were copied. If the cluster has any, load them on ${formatAddress(target.address)}.`;
+    context.emit({ type: 'note', severity: 'warning', message });
+    return 'already';
+  }
   if (wanted.size === 0) return 'already';
   const present = await librariesOf(target);
   if (present.size > 0) {
@@ -57,6 +62,14 @@ export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<strin
     throw refusal(client.address, list, reply);
   }
   return librariesIn(reply);
+}
+
+/** Like `librariesOf`, but undefined if the user may not list them. */
+export function visibleLibrariesOf(client: NodeClient): Promise<ReadonlyMap<string, string> | undefined> {
+  return librariesOf(client).catch((error: unknown) => {
+    if (error instanceof TribError && error.code === 'auth') return undefined;
+    throw error;
+  });
 }
 
 /** Parses the reply to FUNCTION LIST WITHCODE. */

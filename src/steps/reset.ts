@@ -12,6 +12,7 @@ import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-repl
 import type { StepContext } from '../runtime/context.ts';
 import { presenceOf } from '../runtime/temporary-settings.ts';
 import { askNode } from '../survey/survey.ts';
+import { emptyFiles } from './empty-files.ts';
 
 /**
  * Disconnects clients. A remaining cluster client would accept the node's slot map, which is empty now: ioredis then
@@ -47,6 +48,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   // Pipelined, so that no client gets a reply in between.
   const [reply] = await client.pipeline([command, ...killCommands], { repeatable: true });
   if (reply instanceof ReplyError) throw refusal(node.address, command, reply);
+  await emptyFiles(node.address, context);
   return 'done';
 }
 

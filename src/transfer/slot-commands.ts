@@ -4,7 +4,12 @@ import type { NodeClient } from '../client/node-client.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import { isNotMasterError, isNotReplicated, replicatesSetSlot } from '../protocol/text/server-replies.ts';
+import {
+  isNotMasterError,
+  isNotReplicated,
+  isUnavailable,
+  replicatesSetSlot,
+} from '../protocol/text/server-replies.ts';
 
 type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
 
@@ -23,8 +28,23 @@ export async function demandAll(client: NodeClient, commands: readonly Command[]
   refuseAny(client, commands, await sendUntilReplicated(client, commands));
 }
 
-/** Executes the commands in one transaction. Throws like demandAll. */
-export async function demandAtOnce(client: NodeClient, commands: readonly Command[]): Promise<void> {
+const allowsTransactions = new WeakMap<NodeClient, boolean>();
+
+/**
+ * Executes the commands in one transaction, or `otherwise` without one if the node denies MULTI or EXEC. Throws like
+ * demandAll.
+ */
+export async function demandAtOnce(
+  client: NodeClient,
+  commands: readonly Command[],
+  otherwise = commands,
+): Promise<void> {
+  if (!allowsTransactions.has(client)) {
+    const [, ended] = await client.pipeline([['MULTI'], ['EXEC']], { repeatable: true });
+    const isDenied = ended instanceof ReplyError && !isUnavailable(ended.message);
+    allowsTransactions.set(client, !isDenied);
+  }
+  if (allowsTransactions.get(client) === false) return demandAll(client, otherwise);
   const sent: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
   const replies = await client.pipeline(sent, { repeatable: true });
   refuseAny(client, sent, replies);

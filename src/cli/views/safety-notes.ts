@@ -1,5 +1,6 @@
 /** Words the preflight and the account of a plan, alike for pipes and terminals. */
 import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
@@ -19,18 +20,16 @@ export function preflightNotes({ results, memory }: Preflight, isDry: boolean): 
   ];
 }
 
-/** A missing permission makes the same facts unknown on every node. */
-const maxUnknownOfRule = 4;
-
+/** A missing permission makes the same fact unknown on every node, so each is shown for one node only. */
 function objectionNotes(results: Preflight['results']): Note[] {
+  const factOf = (message: string): string => message.replaceAll(/\S+:\d+/g, '');
   return results.flatMap((result) => {
-    const { rule, outcome, message, remedy = '' } = result;
-    const alike = results.filter((other) => other.rule === rule && other.outcome === 'unknown');
-    const beyond = alike.indexOf(result) - maxUnknownOfRule;
-    if (beyond < 0) return [note(`${message} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning')];
-    return beyond > 0
-      ? []
-      : [note(`--json lists ${alike.length - maxUnknownOfRule} more such facts.`, 'warning')];
+    const { outcome, message, remedy = '' } = result;
+    const [first, ...others] =
+      outcome === 'unknown' ? results.filter((other) => factOf(other.message) === factOf(message)) : [result];
+    if (first !== result) return [];
+    const more = others.length === 0 ? '' : ` The same holds for ${counted(others.length, 'more node')}.`;
+    return [note(`${message}${more} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning')];
   });
 }
 

@@ -7,6 +7,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { allowMigration } from '../../runtime/temporary-settings.ts';
 import { librariesIn } from '../../steps/copy-functions.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import type { Server } from './facts.ts';
@@ -16,7 +17,7 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
-    askSettings(client, [...writeSettings, ...requestLimitSettings]),
+    askSettings(client, [...writeSettings, ...requestLimitSettings, allowMigration]),
   ]);
   const info = parseInfo(`${text}\n${stats}`);
   const { major } = versionOf(info);

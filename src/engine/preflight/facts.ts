@@ -5,6 +5,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
+import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
 
 export interface Facts {
@@ -13,6 +14,8 @@ export interface Facts {
   readonly options: OperationOptions;
   readonly flows: readonly Flow[];
   readonly denials: readonly Denial[];
+  /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
+  readonly dialect: ServerVersion['brand'] | undefined;
 }
 
 /** A server that sends or receives keys. */
@@ -99,7 +102,12 @@ export interface Denial {
   readonly command: string;
   /** "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried. */
   readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'no reply';
+  /** Set if the plan can do without the command. */
+  readonly onlyFor?: Purpose | undefined;
 }
+
+/** "fallback": MIGRATE, after the servers have refused an atomic migration. */
+export type Purpose = 'atomic migration' | 'fallback' | 'transactions';
 
 export type Objection = Omit<RuleResult, 'rule'>;
 
@@ -116,6 +124,11 @@ export interface Rule {
 /** True if the target is a master that the step writes keys to. */
 export function isWritten({ way }: Route): boolean {
   return way === 'migrate' || way === 'atomic' || way === 'import' || way === 'restore' || way === 'sync';
+}
+
+/** The sources and targets, each once. */
+export function serversOf(routes: readonly Route[]): Server[] {
+  return [...new Set(routes.flatMap(({ source, target }) => [source ?? target, target]))];
 }
 
 /** Applies a judgement to each item; undefined if there is none. */

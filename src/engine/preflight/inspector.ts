@@ -1,5 +1,6 @@
 /** Collects the facts about a plan from its servers and files. Changes nothing. */
 
+import { spareConnections } from '../../client/allowance.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -9,12 +10,21 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { askServer } from './ask-server.ts';
-import type { Denial, Facts, Flow, Load, Route, Server } from './facts.ts';
+import { chooseDialect } from './choose-engine.ts';
+import {
+  type Denial,
+  type Facts,
+  type Flow,
+  type Load,
+  type Route,
+  type Server,
+  serversOf,
+} from './facts.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { probeRights } from './probe-rights.ts';
 import { type Need, needsOf } from './rights.ts';
-import { type End, routesOf } from './routes.ts';
+import { type End, type PlannedRoute, routesOf } from './routes.ts';
 
 /** Keys are measured again if the data of their source has grown by this factor, and by more than a few buffers. */
 const outdatedGrowth = 1.05;
@@ -46,16 +56,34 @@ export class Inspector {
       id === '' || joining.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
-      const routes = await askRoutes(present, topology, answers, connect);
-      let flows = await this.#measure(routes, topology, connect);
-      const needs = (): Need[] => needsOf(present, flows, topology).filter(({ node }) => answers(node));
-      let denials = await askDenials(needs(), connect);
-      // A move uses MIGRATE if the user may not start an atomic migration.
-      if (denials.length > 0 && plan.options.engine === 'auto' && flows.some(({ way }) => way === 'atomic')) {
-        flows = flows.map((flow) => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow));
-        denials = await askDenials(needs(), connect);
-      }
-      return { plan, topology, options: this.#options, flows, denials };
+      const dialect = await chooseDialect(present, topology, pool);
+      const planned = routesOf(present, topology, dialect === undefined ? 'migrate' : 'atomic');
+      const routes = await askRoutes(planned, answers, connect);
+      for (const { id, address, info } of serversOf(routes))
+        connect({ id, address }).allowance.limit = spareConnections(info);
+      const denialsOf = (flows: readonly Flow[]): Promise<Denial[]> =>
+        askDenials(
+          needsOf(present, flows, topology).filter(({ node }) => answers(node)),
+          connect,
+        );
+      const flows = await this.#measure(routes, topology, connect);
+      const facts = {
+        plan,
+        topology,
+        options: this.#options,
+        flows,
+        dialect,
+        denials: await denialsOf(flows),
+      };
+      const ofAtomic = facts.denials.filter(
+        ({ onlyFor, why }) => onlyFor === 'atomic migration' && why !== 'no reply',
+      );
+      if (ofAtomic.length === 0) return facts;
+      const migrating = flows.map(
+        (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),
+      );
+      const denials = [...ofAtomic, ...(await denialsOf(migrating))];
+      return { ...facts, flows: migrating, dialect: undefined, denials };
     } finally {
       sources.close();
     }
@@ -91,8 +119,7 @@ export class Inspector {
 }
 
 function askRoutes(
-  plan: Plan,
-  topology: Topology,
+  planned: readonly PlannedRoute[],
   answers: (end: End) => boolean,
   connect: Connect,
 ): Promise<Route[]> {
@@ -103,7 +130,7 @@ function askRoutes(
     return server;
   };
   return Promise.all(
-    routesOf(plan, topology)
+    planned
       .filter(({ target }) => answers(target))
       .map(async (route) => {
         const from = route.source !== undefined && answers(route.source) ? ask(route.source) : undefined;
@@ -114,21 +141,19 @@ function askRoutes(
 }
 
 async function askDenials(needs: readonly Need[], connect: Connect): Promise<Denial[]> {
-  const byNode = new Map<string, Required<Need>>();
-  for (const { node, commands, keys = [] } of needs) {
-    const other = byNode.get(nameOf(node)) ?? { commands: [], keys: [] };
-    byNode.set(nameOf(node), {
-      node,
-      commands: [...other.commands, ...commands],
-      keys: [...other.keys, ...keys],
+  const nodes = new Map(needs.map(({ node }) => [nameOf(node), node]));
+  const denials = [...nodes].map(async ([name, node]) => {
+    const own = needs.filter((need) => nameOf(need.node) === name);
+    const commands = [...new Set(own.flatMap((need) => need.commands))];
+    const keys = [...new Set(own.flatMap((need) => need.keys ?? []))];
+    return (await probeRights(connect(node, 'rights'), commands, keys)).map((denial) => {
+      const purposes = own
+        .filter((need) => need.commands.includes(denial.command))
+        .map(({ onlyFor }) => onlyFor);
+      return { ...denial, onlyFor: purposes.includes(undefined) ? undefined : purposes[0] };
     });
-  }
-  const denials = await Promise.all(
-    [...byNode.values()].map(({ node, commands, keys }) =>
-      probeRights(connect(node, 'rights'), [...new Set(commands)], keys),
-    ),
-  );
-  return denials.flat();
+  });
+  return (await Promise.all(denials)).flat();
 }
 
 function nameOf({ id, address }: End): string {

@@ -9,15 +9,24 @@ const maxKeysNamed = 10;
 export const largeKeysRule: Rule = {
   name: 'large-keys',
   holds: 'No measured key exceeds proto-max-bulk-len or client-query-buffer-limit.',
-  judge: ({ flows }) =>
-    forEach(
-      // An atomic migration and a sync send a large collection in parts.
-      flows.filter(
-        (flow) => isWritten(flow) && flow.way !== 'atomic' && flow.way !== 'sync' && flow.keys > 0,
-      ),
-      (flow) => [...unknownLimits(flow), ...oversized(flow).slice(0, maxKeysNamed)],
-    ),
+  judge({ flows, plan }) {
+    // An atomic migration and a sync send a large collection in parts.
+    const mayBeSentWhole = (flow: Flow): boolean =>
+      flow.way === 'atomic' ? plan.options.engine === 'auto' : isWritten(flow) && flow.way !== 'sync';
+    return forEach(
+      flows.filter((flow) => mayBeSentWhole(flow) && flow.keys > 0),
+      (flow) => {
+        const found = oversized(flow).slice(0, maxKeysNamed);
+        return flow.way === 'atomic' ? found.map(ofFallback) : [...unknownLimits(flow), ...found];
+      },
+    );
+  },
 };
+
+function ofFallback(objection: Objection): Objection {
+  const message = `${objection.message} If the servers refuse the atomic migration, the move stops.`;
+  return { ...objection, outcome: 'warning', message };
+}
 
 function unknownLimits({ way, source, target }: Flow): Objection[] {
   const unknown: string[] = [];
@@ -33,7 +42,7 @@ function unknownLimits({ way, source, target }: Flow): Objection[] {
   return unknown.map((message) => ({ outcome: 'unknown', message }));
 }
 
-function oversized({ target, largeKeys }: Flow): Objection[] {
+export function oversized({ target, largeKeys }: Flow): Objection[] {
   return largeKeys
     .toSorted((a, b) => b.bytes - a.bytes)
     .flatMap(({ key, bytes, isPayload }) =>

@@ -4,7 +4,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
-import type { Denial, Flow, Objection, Rule } from './facts.ts';
+import type { Denial, Flow, Objection, Purpose, Rule } from './facts.ts';
 
 /** Commands that one server must allow, named as in ACL rules. */
 export interface Need {
@@ -12,13 +12,30 @@ export interface Need {
   readonly commands: readonly string[];
   /** Keys for which it must allow them. */
   readonly keys?: readonly Buffer[];
+  /** Set if the plan can do without them. */
+  readonly onlyFor?: Purpose;
 }
 
 const setSlot = 'cluster|setslot';
 const countKeys = 'cluster|countkeysinslot';
 
-export function needsOf({ steps }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
-  return [...steps.flatMap((step) => needsOfStep(step, topology)), ...flows.flatMap(needsOfFlow)];
+export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topology: Topology): Need[] {
+  const needsOfEngines = (flow: Flow): Need[] => {
+    if (flow.way !== 'atomic') return needsOfFlow(flow);
+    const counting = flow.source === undefined ? [] : [{ node: flow.source, commands: [countKeys] }];
+    if (options.engine !== 'auto') return [...counting, ...needsOfFlow(flow)];
+    const ofMigrate = needsOfFlow({ ...flow, way: 'migrate' }).filter(({ onlyFor }) => onlyFor === undefined);
+    return [
+      ...counting,
+      ...optional(needsOfFlow(flow), 'atomic migration'),
+      ...optional(ofMigrate, 'fallback'),
+    ];
+  };
+  return [...steps.flatMap((step) => needsOfStep(step, topology)), ...flows.flatMap(needsOfEngines)];
+}
+
+function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {
+  return needs.map((need) => ({ ...need, onlyFor }));
 }
 
 function needsOfStep(step: Step, topology: Topology): Need[] {
@@ -103,12 +120,14 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
       return [
         ...on(source, setSlot, countKeys, 'cluster|getkeysinslot', ...(keys > 0 ? ['migrate'] : [])),
         ...on(target, setSlot, ...(keys > 0 ? ['select', 'restore-asking'] : [])),
-        ...(step.kind === 'move-slots' && !replicatesSetSlot(target.info) ? on(target, 'multi', 'exec') : []),
+        ...(step.kind === 'move-slots' && !replicatesSetSlot(target.info)
+          ? optional(on(target, 'multi', 'exec'), 'transactions')
+          : []),
       ];
     case 'atomic':
       return versionOf(target.info).brand === 'redis' && !replicatesSetSlot(target.info)
-        ? [...on(source, countKeys, 'cluster|migration'), ...on(target, 'cluster|migration')]
-        : on(source, countKeys, 'cluster|migrateslots', 'cluster|getslotmigrations');
+        ? [...on(source, 'cluster|migration'), ...on(target, 'cluster|migration')]
+        : on(source, 'cluster|migrateslots', 'cluster|getslotmigrations');
     case 'import':
       return [...on(source, 'scan', 'migrate'), ...on(target, 'select', 'restore')];
     case 'sync': {
@@ -136,19 +155,43 @@ export const rightsRule: Rule = {
   name: 'rights',
   holds: 'The user may run the commands of the plan.',
   code: 'auth',
-  judge: ({ denials }) =>
-    denials.map(({ node, why }) => {
-      const alike = denials.filter((other) => other.node === node && other.why === why);
+  judge({ denials }) {
+    const needed = denials.filter(({ onlyFor }) => onlyFor === undefined);
+    const objections = needed.map(({ node, why }) => {
+      const alike = needed.filter((other) => other.node === node && other.why === why);
       return objectionTo(
         node,
         why,
         alike.map(({ command }) => command),
       );
-    }),
+    });
+    return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
+  },
 };
 
+const effects: Readonly<Record<Purpose, string>> = {
+  'atomic migration': 'the slots move with MIGRATE',
+  fallback: 'the move stops if the servers refuse the atomic migration',
+  transactions: 'slots change their owner one by one, which is slower',
+};
+
+/** One note for all nodes. */
+function without(purpose: Purpose, denials: readonly Denial[]): Objection[] {
+  const own = denials.filter(
+    ({ onlyFor, why }) => onlyFor === purpose && why !== 'no reply' && why !== 'pattern',
+  );
+  if (own.length === 0) return [];
+  const nodes = [...new Set(own.map(({ node }) => node))].sort().join(', ');
+  const names = namesOf([...new Set(own.map(({ command }) => command))]);
+  return [{ outcome: 'note', message: `trib may not run ${names} on ${nodes}, so ${effects[purpose]}.` }];
+}
+
+function namesOf(commands: readonly string[]): string {
+  return commands.map((command) => command.toUpperCase().replace('|', ' ')).join(', ');
+}
+
 function objectionTo(node: string, why: Denial['why'], commands: readonly string[]): Objection {
-  const names = commands.map((command) => command.toUpperCase().replace('|', ' ')).join(', ');
+  const names = namesOf(commands);
   switch (why) {
     case 'command':
       return {

@@ -13,6 +13,7 @@ import {
   type Objection,
   type Rule,
   type Server,
+  serversOf,
 } from './facts.ts';
 
 export const roomRule: Rule = {
@@ -33,11 +34,18 @@ export function estimateMemory(facts: Facts): MemoryEstimate[] {
   });
 }
 
-/** Records which nodes of the plan are full caches, unless it has that record. */
+/** Records which nodes of the plan are full caches or get their keys from such, unless it has that record. */
 export function withCaches(plan: Plan, { flows }: Facts): Plan {
   if (plan.cacheIds !== undefined || flows.length === 0) return plan;
-  const servers = new Set(flows.flatMap(({ source, target }) => [source ?? target, target]));
-  const caches = [...servers].filter(({ id, info }) => id !== '' && isFullCache(memoryOf(info)));
+  const isFull = ({ info }: Server): boolean => isFullCache(memoryOf(info));
+  const caches = serversOf(flows).filter((server) => {
+    const sources = flows
+      .filter(({ step, target, keys }) => target === server && step.kind === 'move-slots' && keys > 0)
+      .flatMap(({ source }) => source ?? []);
+    // Not every master of a cache is at its limit at every moment.
+    const isFed = sources.some(isFull) && sources.every(({ info }) => memoryOf(info).evictedKeys > 0);
+    return server.id !== '' && (isFull(server) || (isFed && memoryOf(server.info).evicts));
+  });
   return { ...plan, cacheIds: caches.map(({ id }) => id) };
 }
 

@@ -1,10 +1,9 @@
 /** Lists the nodes to which the steps of a plan give keys, and where these come from. Pure. */
-import { mastersOf, nodeById, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
-import { needsMigrate, type Plan, type Step } from '../../plan/plan.ts';
+import { nodeById, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
+import type { Plan, Step } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { nameOfServer, versionFrom } from '../../protocol/text/server-replies.ts';
-import { migrationList } from '../../protocol/text/slot-migrations.ts';
+import { nameOfServer } from '../../protocol/text/server-replies.ts';
 import type { Way } from './facts.ts';
 
 /** `id` is "" for the source of an import. */
@@ -20,11 +19,10 @@ export interface PlannedRoute {
   readonly target: End;
 }
 
-/** Leaves out the steps that are done. */
-export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
+/** Leaves out the steps that are done. `moving`: the engine of the moves. */
+export function routesOf(plan: Plan, topology: Topology, moving: 'atomic' | 'migrate'): PlannedRoute[] {
   // The nodes of a new cluster are empty: only their formats can differ.
   if (plan.operation === 'create' && new Set(viewsOf(topology).map(nameOfServer)).size < 2) return [];
-  const moving = expectsAtomic(plan, topology) ? 'atomic' : 'migrate';
   const masterOf = ({ id }: End): string | undefined => nodeById(topology, id)?.masterId;
   return plan.steps.flatMap((step): PlannedRoute[] => {
     const route = (way: Way, source: End | undefined, target: End): PlannedRoute[] => [
@@ -57,19 +55,4 @@ export function routesOf(plan: Plan, topology: Topology): PlannedRoute[] {
         return [];
     }
   });
-}
-
-/** Each move makes the final decision when it starts. */
-function expectsAtomic({ options }: Plan, topology: Topology): boolean {
-  if (options.engine !== 'auto') return options.engine === 'atomic';
-  const dialects = new Set(
-    mastersOf(topology).flatMap(({ view, migrating, importing }) => {
-      if (view === undefined) return [];
-      if (migrating.length + importing.length > 0) return ['none'];
-      if (view.isBundled) return ['valkey'];
-      const version = versionFrom(view);
-      return [migrationList(version) === undefined ? 'none' : version.brand];
-    }),
-  );
-  return !needsMigrate(options) && dialects.size === 1 && !dialects.has('none');
 }

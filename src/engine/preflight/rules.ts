@@ -5,9 +5,11 @@ import type { RuleResult } from '../../plan/reports.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
+import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
 import { largeKeysRule } from './large-keys.ts';
 import { readableRule } from './readable.ts';
+import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
 import { replicasRule, writesRule } from './serving.ts';
@@ -22,6 +24,8 @@ const rules: readonly Rule[] = [
   functionsRule,
   usersRule,
   replicasRule,
+  resilienceRule,
+  connectionsRule,
 ];
 
 /**

@@ -1,9 +1,10 @@
 /** Checks that nodes which receive keys accept writes, and notes those whose keys no replica will have. Pure. */
 
-import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
+import { syncingReplicas, writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
 import {
   type Facts,
   type Flow,
@@ -59,7 +60,7 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
     );
   const dependsOnSettings =
     info.get('rdb_last_bgsave_status') === 'err' || info.has('min_slaves_good_slaves');
-  if (settings !== undefined || !dependsOnSettings) return refusals;
+  if (settings !== undefined || refusals.length > 0 || !dependsOnSettings) return refusals;
   const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
   return [...refusals, { outcome: 'unknown', message }];
 }
@@ -74,7 +75,13 @@ export const replicasRule: Rule = {
     if (targets.size === 0) return undefined;
     const names = [...targets]
       .filter(({ id }) => nodeById(topology, id)?.role === 'master')
-      .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
+      .filter(({ id, info }) => {
+        // A replica may have got its first copy since the survey.
+        const isOnline = (infoNumber(info, 'connected_slaves') ?? 0) > syncingReplicas(info);
+        return !replicasOf(topology, id).some(
+          ({ view }) => view !== undefined && (view.masterLinkUp || isOnline),
+        );
+      })
       .map(({ name }) => name)
       .sort();
     if (names.length === 0) return [];

@@ -13,7 +13,7 @@ import type { Guards } from '../../runtime/guards/guards.ts';
 import { keysEvicted } from '../../runtime/guards/stops.ts';
 import type { KeyBatch } from '../../runtime/guards/target-guard.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
+import { type Facts, type Flow, isWritten, serversOf } from '../preflight/facts.ts';
 import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
 import { batchesAtRisk, findMissing } from './in-flight.ts';
@@ -129,7 +129,7 @@ async function findFailures(flows: readonly Flow[], guards: Guards, recount: Rec
 /** Only moves of slots are counted exactly enough for this. */
 async function isUnexplained(shortfall: number, flows: readonly Flow[], pool: ClientPool): Promise<boolean> {
   if (!flows.every(({ step }) => step.kind === 'move-slots')) return false;
-  const servers = [...new Set(flows.flatMap(({ source, target }) => [source ?? target, target]))];
+  const servers = serversOf(flows);
   // A key that expires on its way is in no statistics.
   const volatile = servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0);
   // The statistics must be newer than the counts.

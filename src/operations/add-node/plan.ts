@@ -107,7 +107,9 @@ export function masterFor(
   except: ReadonlySet<string> = new Set(),
 ): ClusterNode {
   if (masterId === undefined) {
-    const master = homeFor(topology, { host: node.address.host, except });
+    // The node itself is listed if an earlier run has joined it.
+    const others = new Set([...except, node.id]);
+    const master = homeFor(topology, { host: node.address.host, except: others, mayBeEmpty: true });
     if (master !== undefined) return master;
     throw new TribError('unsafe', 'No reachable master can take a replica.');
   }

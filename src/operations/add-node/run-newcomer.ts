@@ -4,7 +4,7 @@ import { mergeViews } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { librariesOf } from '../../steps/copy-functions.ts';
+import { visibleLibrariesOf } from '../../steps/copy-functions.ts';
 import { askNode } from '../../survey/survey.ts';
 import type { Newcomer } from './plan.ts';
 
@@ -18,5 +18,5 @@ export async function newcomerOf(pool: ClientPool, view: NodeView): Promise<Newc
   const node = mergeViews(view.address, [view]).nodes.find(({ id }) => id === view.id);
   if (node === undefined)
     throw new TribError('failed', `${formatAddress(view.address)} does not list itself in CLUSTER NODES.`);
-  return { node, libraries: (await librariesOf(pool.at(view.address))).size };
+  return { node, libraries: (await visibleLibrariesOf(pool.at(view.address)))?.size ?? 0 };
 }

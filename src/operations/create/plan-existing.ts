@@ -18,7 +18,7 @@ import {
 } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { refuseUsed } from '../../plan/empty-node.ts';
+import { refuseAnyUsed } from '../../plan/empty-node.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { CreateRequest } from './plan.ts';
@@ -26,7 +26,7 @@ import type { CreateRequest } from './plan.ts';
 /** Throws a TribError ("unsafe") for what waiting does not cure. `cluster`: that of the `given` nodes. */
 export function refuseBroken(given: readonly ClusterNode[], cluster: Topology): void {
   const assigned = viewsOf(cluster).map(({ lines }) => countSlots(lines.flatMap(({ slots }) => slots)));
-  if (given.every(isAlone) && !assigned.includes(SLOT_COUNT)) for (const node of given) refuseUsed(node);
+  if (given.every(isAlone) && !assigned.includes(SLOT_COUNT)) refuseAnyUsed(given);
   const seed = formatAddress(cluster.seed);
   const findings = findProblems(cluster);
   const refusal = (message: string, ...advice: string[]): TribError =>

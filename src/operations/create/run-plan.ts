@@ -2,17 +2,19 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { replicaQuota } from '../../cluster/refused-writes.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { askNode, survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
@@ -26,6 +28,8 @@ export async function* runCreatePlan(
   tools: Tools,
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
+  const unwritable = await tooFewReplicas(tools.pool, plan);
+  if (unwritable.length > 0) yield unwritableNote(unwritable, 'will refuse');
   const finished = yield* runPlan(plan, topology, tools, options);
   if (finished.outcome !== 'done') {
     yield finished;
@@ -40,6 +44,7 @@ export async function* runCreatePlan(
   yield { type: 'checked', topology: made, findings };
   const unreachable = await unreachableAnnounced(tools, made);
   if (unreachable.length > 0) yield announcedNote(unreachable);
+  if (unwritable.length > 0) yield unwritableNote(unwritable, 'refuse');
   yield { ...finished, ok: !hasErrors(findings) };
 }
 
@@ -85,20 +90,37 @@ async function* untilWritable(
 
 /** A sentence without a full stop for each master that refuses writes until more of its replicas are in sync. */
 export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<string[]> {
-  const questions = [
-    ['INFO', 'replication'],
-    ['CONFIG', 'GET', 'min-replicas-to-write'],
-  ];
   const reasons = slotHolders(topology).map(async ({ id, address, view }) => {
     const replicas = replicasOf(topology, id).length;
     if (view === undefined || replicas === 0) return [];
-    const [info, setting] = await pool.at(address).pipeline(questions, { repeatable: true });
-    // INFO has this field only while the limit applies.
-    const good = infoNumber(parseInfo(String(info)), 'min_slaves_good_slaves');
-    const needed = Math.min(replicas, Array.isArray(setting) ? Number(String(setting[1])) : 1);
-    return good !== undefined && good < needed
+    const { good, wanted } = await askQuota(pool, address);
+    return good < Math.min(replicas, wanted)
       ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
       : [];
   });
   return (await Promise.all(reasons)).flat();
+}
+
+/** The masters that the plan gives fewer replicas than their min-replicas-to-write. */
+async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<string[]> {
+  const masters = steps.flatMap((step) => (step.kind === 'assign-slots' ? step.node : []));
+  const names = masters.map(async ({ id, address }) => {
+    const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
+    return (await askQuota(pool, address)).wanted > replicas ? [formatAddress(address)] : [];
+  });
+  return (await Promise.all(names)).flat();
+}
+
+function unwritableNote(names: readonly string[], verb: string): TribEvent {
+  const message = `Masters with fewer replicas than min-replicas-to-write ${verb} every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
+  return { type: 'note', severity: 'warning', message };
+}
+
+async function askQuota(pool: ClientPool, address: Address): Promise<ReturnType<typeof replicaQuota>> {
+  const client = pool.at(address);
+  const [info, settings] = await Promise.all([
+    client.demand(['INFO', 'replication'], { repeatable: true }),
+    askSettings(client, ['min-replicas-to-write']),
+  ]);
+  return replicaQuota(parseInfo(String(info)), settings);
 }

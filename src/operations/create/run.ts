@@ -7,6 +7,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { type CreateRequest, castOf, planCreate, refuseTooFew } from './plan.ts';
 import { createIfMissing } from './run-if-missing.ts';
@@ -54,9 +55,28 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
   });
 }
 
-/** True if all nodes allow the commands of the step activate-masters. */
+/** Settings that affect the step activate-masters, with the values under which it is known to work. */
+const promotionSettings = new Map([
+  ['cluster-require-full-coverage', 'yes'],
+  ['cluster-allow-replica-migration', 'yes'],
+  ['cluster-replica-no-failover', 'no'],
+  ['cluster-migration-barrier', '1'],
+  ['min-replicas-to-write', '0'],
+  ['replica-serve-stale-data', 'yes'],
+  ['repl-diskless-load', 'disabled'],
+]);
+
+/** True if all nodes show that the step activate-masters works on them. It only saves time, so any doubt rules it out. */
 export async function mayPromote({ pool }: Tools, { nodes }: Topology): Promise<boolean> {
   const commands = ['cluster|replicate', 'cluster|failover', 'client|pause', 'dbsize', 'multi', 'exec'];
-  const denials = nodes.map(({ address }) => probeRights(pool.at(address, 'promotion'), commands, []));
-  return (await Promise.all(denials)).flat().length === 0;
+  const answers = nodes.map(async ({ address }) => {
+    const [settings, denials] = await Promise.all([
+      askSettings(pool.at(address), [...promotionSettings.keys()]),
+      probeRights(pool.at(address, 'promotion'), commands, []),
+    ]);
+    const isUsual =
+      settings !== undefined && [...settings].every(([name, value]) => promotionSettings.get(name) === value);
+    return isUsual && denials.length === 0;
+  });
+  return !(await Promise.all(answers)).includes(false);
 }

@@ -2,10 +2,10 @@
  * Refuses a move before its first slot is opened if the target cannot accept the keys: it lacks a database that the
  * source uses, or is an older server that cannot read the source's payloads. Such slots would stay open.
  */
-import type { Command } from '../../client/command.ts';
+import { type Command, ReplyError } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { brandedVersion, isBundledNode } from '../../protocol/text/server-replies.ts';
+import { brandedVersion, isAccessDenied, isBundledNode } from '../../protocol/text/server-replies.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { databasesOf, lackingDatabases } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
@@ -26,7 +26,8 @@ export async function refuseUnacceptable(ends: Ends, slots: readonly number[]): 
     const source = ends.source.in(database);
     const [key] = keysIn(await source.demand(listKeys(slot, 1), { repeatable: true }));
     if (key === undefined) continue;
-    const payload = await source.demand(['DUMP', key], { repeatable: true });
+    // Without DUMP, the comparison of the preflight has to do.
+    const [payload] = await source.pipeline([['DUMP', key]], { repeatable: true });
     if (Buffer.isBuffer(payload) && !(await acceptsAny(ends, slot, key, payload)))
       throw cannotRead(ends, sourceVersion, targetVersion);
     return;
@@ -53,6 +54,7 @@ async function accepts({ step, target }: Ends, slot: number, key: Buffer, payloa
     ...(isOpen ? [] : setStable([slot])),
   ];
   const replies = await target.pipeline(commands, { repeatable: true });
+  if (replies.some((reply) => reply instanceof ReplyError && isAccessDenied(reply.message))) return true;
   return readsVersion(target, replies[isOpen ? 1 : 2]);
 }
 

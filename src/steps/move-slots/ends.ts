@@ -4,7 +4,7 @@
  */
 
 import { ConnectionLost } from '../../client/command.ts';
-import { NodeClient } from '../../client/node-client.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -13,6 +13,7 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { Conflict } from '../../runtime/conflict.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
@@ -76,9 +77,8 @@ export function closeEnds({ source, target, stream }: Ends): void {
 
 /** Throws a TribError ("unsafe") if an end is not a master or a master does not know an end. */
 export async function prepareEnds(step: MoveSlots, context: StepContext): Promise<Prepared> {
-  const { options, clock } = context.pool;
-  const [source, target, stream] = [step.source, step.target, step.source].map(
-    ({ address }) => new NodeClient(address, options, clock),
+  const [source, target, stream] = [step.source, step.target, step.source].map(({ address }) =>
+    context.pool.separate(address),
   ) as [NodeClient, NodeClient, NodeClient];
   try {
     return await prepare({ step, source, target, stream }, new Set(step.formerIds), context);
@@ -227,8 +227,7 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
   }
   if (foreign.length > 0) {
     const names = `${formatAddress(source.address)} nor ${formatAddress(target.address)}`;
-    throw new TribError(
-      'unsafe',
+    throw new Conflict(
       `Slots ${formatRanges(rangesOf(foreign), ',')} belong to neither ${names}, or are open towards another node.`,
       { hint: 'The cluster has changed since the plan was made. Make a new plan.' },
     );

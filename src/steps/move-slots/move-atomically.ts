@@ -4,18 +4,16 @@
  * killed is awaited.
  */
 
-import { ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
-import { needsMigrate } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { disagreesAboutOwner, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
-import { migrationList, type SlotMigration } from '../../protocol/text/slot-migrations.ts';
+import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
+import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
@@ -34,46 +32,15 @@ const bytesAtOnce = 2 ** 30;
 const gossipMs = 5000;
 const gossipPauseMs = 50;
 
-/**
- * The dialect for migrating these slots atomically; undefined: use MIGRATE. Throws a TribError if the operator
- * requires atomic migration and the servers do not support it.
- */
-export async function chooseDialect(
-  ends: Ends,
-  { hasOpen }: Stages,
-  { moveOptions }: StepContext,
-): Promise<Dialect | undefined> {
-  const { engine } = moveOptions;
-  if (engine === 'migrate') return undefined;
-  const isTooOld = migrationList(versionOf(ends.targetInfo)) === undefined && !isBundledNode(ends.targetInfo);
-  if (engine === 'auto' && (needsMigrate(moveOptions) || hasOpen || isTooOld)) return undefined;
-  const clients = [ends.source, ends.target, ...ends.others];
-  const offers = await Promise.all(clients.map((client) => offersOf(client, engine === 'atomic')));
-  const dialect = dialects.find((_, index) => offers.every((offered) => offered[index]));
-  if (dialect === undefined && engine === 'atomic') {
-    const lacking = clients.find((_, index) => !offers[index]?.includes(true)) ?? ends.source;
-    throw new TribError(
-      'usage',
-      `${formatAddress(lacking.address)} does not support atomic slot migration.`,
-      {
-        hint: 'All masters must run Valkey 9.0 or newer, or all Redis 8.4 or newer. Otherwise use --engine migrate.',
-      },
-    );
-  }
-  if (dialect !== undefined && hasOpen) {
+/** Undefined: use MIGRATE. Throws a TribError ("unsafe") if only MIGRATE could finish the slots, and must not. */
+export function dialectFor({ hasOpen }: Stages, { atomic }: StepContext): Dialect | undefined {
+  if (atomic === undefined || (hasOpen && atomic.mayFallBack)) return undefined;
+  if (hasOpen) {
     throw new TribError('unsafe', 'Some of the slots are partly moved with MIGRATE.', {
       hint: 'Finish these moves first with --engine migrate or trib fix.',
     });
   }
-  return dialect;
-}
-
-/** The dialects that the node supports; none if it denies the query, unless `mustBeKnown`. */
-async function offersOf(client: NodeClient, mustBeKnown: boolean): Promise<boolean[]> {
-  const question = ['COMMAND', 'INFO', ...dialects.map(({ command }) => command)];
-  const [reply = null] = await client.pipeline([question], { repeatable: true });
-  if (mustBeKnown && reply instanceof ReplyError) throw refusal(client.address, question, reply);
-  return dialects.map((_, index) => Array.isArray(reply) && Array.isArray(reply[index]));
+  return dialects.find(({ brand }) => brand === atomic.dialect);
 }
 
 /**
@@ -126,16 +93,16 @@ export async function moveAtomically(
 
 /**
  * The context for moving the rest with MIGRATE after an atomic migration failed. Throws the error if MIGRATE cannot
- * help or the operator requires atomic migration.
+ * help or must not be used.
  */
 export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepContext): StepContext {
-  const { moveOptions, emit } = context;
-  if (moveOptions.engine !== 'auto') throw error;
+  const { atomic, emit } = context;
+  if (atomic?.mayFallBack !== true) throw error;
   const { allowsMigrate, advice, code } = error.failure;
   if (!allowsMigrate) throw error;
   const message = `${error.message} Using MIGRATE instead. ${code === 'unsafe' ? '' : advice}`.trim();
   emit({ type: 'note', severity: 'note', message });
-  return { ...context, moveOptions: { ...moveOptions, engine: 'migrate' } };
+  return { ...context, atomic: undefined };
 }
 
 /** Number of keys by slot. */

@@ -19,7 +19,7 @@ import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { clearEarlierTasks } from './atomic-tasks.ts';
 import { Closer } from './close.ts';
 import { closeEnds, type Ends, prepareEnds } from './ends.ts';
-import { chooseDialect, fallBackToMigrate, moveAtomically } from './move-atomically.ts';
+import { dialectFor, fallBackToMigrate, moveAtomically } from './move-atomically.ts';
 import { moveStages } from './move-stages.ts';
 import { chooseDecoyOwner, clearStaleBits } from './redis70-stale-claims.ts';
 import { openSlots } from './set-slot.ts';
@@ -52,7 +52,8 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
       else if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
-      else if (++returns > maxReturns || !(await bothAnswer(step, context))) throw error;
+      else if (!(await bothAnswer(step, context))) throw error;
+      else if (++returns > maxReturns) throw await stopMove(step, error, context);
     }
   }
 }
@@ -92,7 +93,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
   });
   let cleared = Promise.resolve();
   try {
-    const dialect = await chooseDialect(ends, stages, context);
+    const dialect = dialectFor(stages, context);
     await context.turn?.take(dialect?.way ?? 'migrate');
     await clearEarlierTasks(ends, context);
     // Clients of open slots are redirected to the target already.

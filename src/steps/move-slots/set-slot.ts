@@ -79,23 +79,22 @@ export async function openSlots(
  * while importing; those between are made stable right before. The epoch comes first, since a claim with a lower
  * epoch would be reverted and the keys deleted. All commands run in one transaction: a slot that is stable on the
  * target while the source redirects clients there would cause redirection loops, even permanent ones if trib is
- * killed in between.
+ * killed in between. Without a transaction, every slot is taken while importing.
  */
 export async function giveToTarget(
   { step, target, targetInfo }: Ends,
   slots: readonly number[],
 ): Promise<void> {
+  const taking = setSlots(slots, 'NODE', step.target.id);
   // A SETSLOT that waits for replicas is refused in a transaction.
-  if (replicatesSetSlot(targetInfo)) {
-    const taking = setSlots(slots, 'NODE', step.target.id);
+  if (replicatesSetSlot(targetInfo))
     return refuseAny(target, taking, await sendSetSlots(target, targetInfo, taking));
-  }
   const commands = slots.flatMap((slot, index): Command[] => {
     const take: Command = ['CLUSTER', 'SETSLOT', slot, 'NODE', step.target.id];
     const between = index > 0 && index < slots.length - 1;
     return between ? [['CLUSTER', 'SETSLOT', slot, 'STABLE'], take] : [take];
   });
-  await demandAtOnce(target, commands);
+  await demandAtOnce(target, commands, taking);
 }
 
 /**

@@ -37,6 +37,12 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
     error instanceof SetSlotNotReplicated ||
     (error instanceof ReplicasBehind && replicatesSetSlot(parseInfo(String(info))));
   if (isBlocked) return open;
+  // The target has taken these, but the source was not told.
+  const taken = SlotSet.fromRanges(taker.slots);
+  const untold = giver.migrating
+    .map(({ slot }) => slot)
+    .filter((slot) => planned.has(slot) && taken.has(slot));
+  await source.pipeline(setSlots(untold, 'NODE', step.target.id));
   const emptyOf = async (slots: readonly number[]): Promise<number[]> => {
     const counts = await countKeys(target, slots);
     return slots.filter((_, index) => counts[index] === 0);

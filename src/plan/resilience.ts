@@ -1,0 +1,112 @@
+/** Finds how a plan weakens a cluster: masters that become replicas, too few voters, shards without a replica. Pure. */
+import { fewestMasters } from '../cluster/placement.ts';
+import { nameOfNode, slotOwners, type Topology } from '../cluster/topology.ts';
+import { counted } from '../core/counted.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { nameOfRef, type Plan } from './plan.ts';
+
+interface Role {
+  readonly name: string;
+  slots: number;
+  masterId: string | undefined;
+}
+
+/** The members of a cluster by ID. */
+export type Roles = ReadonlyMap<string, Readonly<Role>>;
+
+export function rolesOf({ nodes }: Topology): Map<string, Role> {
+  return new Map(
+    nodes.map((node) => [
+      node.id,
+      { name: nameOfNode(node), slots: node.slotCount, masterId: node.masterId },
+    ]),
+  );
+}
+
+/** `staysMaster`: true for a node that does not follow its last slot (cluster-allow-replica-migration no). */
+export function rolesAfter({ steps }: Plan, topology: Topology, staysMaster: (id: string) => boolean): Roles {
+  const roles = rolesOf(topology);
+  const owners = slotOwners(topology);
+  const follow = (formerId: string, masterId: string): void => {
+    for (const [id, role] of roles)
+      if (id === formerId || role.masterId === formerId) role.masterId = masterId;
+  };
+  const promote = (id: string, formerId: string): void => {
+    const [role, former] = [roles.get(id), roles.get(formerId)];
+    if (role === undefined || former === undefined || role.slots > 0) return;
+    follow(formerId, id);
+    [role.masterId, role.slots, former.slots] = [undefined, former.slots, 0];
+  };
+  for (const step of steps) {
+    switch (step.kind) {
+      case 'move-slots': {
+        const [source, target] = [roles.get(step.source.id), roles.get(step.target.id)];
+        const left = [...SlotSet.fromRanges(step.slots)].filter(
+          (slot) => owners[slot]?.id !== step.target.id,
+        );
+        if (source === undefined || target === undefined || left.length === 0) break;
+        source.slots -= left.length;
+        target.slots += left.length;
+        const isKept = steps.some(
+          (other) => other.kind === 'replica-migration' && other.node.id === step.source.id,
+        );
+        if (source.slots === 0 && !isKept && !staysMaster(step.source.id))
+          follow(step.source.id, step.target.id);
+        break;
+      }
+      case 'join':
+        if (!roles.has(step.node.id))
+          roles.set(step.node.id, { name: nameOfRef(step.node), slots: 0, masterId: undefined });
+        break;
+      case 'replicate':
+      case 'release': {
+        const role = roles.get(step.node.id);
+        if (role !== undefined) role.masterId = step.kind === 'release' ? undefined : step.master.id;
+        break;
+      }
+      case 'take-over':
+        promote(step.node.id, step.master.id);
+        break;
+      case 'failover':
+        promote(step.replica.id, step.master.id);
+        break;
+      case 'forget':
+        roles.delete(step.id);
+        break;
+    }
+  }
+  return roles;
+}
+
+/** A sentence for each way in which the cluster is weaker afterwards. A failover within a shard is none. */
+export function weakenings(before: Roles, after: Roles, when: 'planned' | 'done'): string[] {
+  const [becomes, has, have] =
+    when === 'planned' ? ['will become', 'will have', 'will have'] : ['is now', 'now has', 'now have'];
+  const holdersOf = (roles: Roles): string[] =>
+    [...roles].filter(([, { slots }]) => slots > 0).map(([id]) => id);
+  const hasReplica = (roles: Roles, id: string): boolean =>
+    [...roles.values()].some(({ masterId }) => masterId === id);
+  const [former, holders] = [holdersOf(before), holdersOf(after)];
+  const nameOf = (id: string): string => after.get(id)?.name ?? id;
+
+  const demoted = former.flatMap((id) => {
+    const masterId = after.get(id)?.masterId;
+    if (masterId === undefined || before.get(masterId)?.masterId === id || !before.has(masterId)) return [];
+    return `${nameOf(id)} ${becomes} a replica of ${nameOf(masterId)}, which ${when === 'planned' ? 'takes' : 'took'} its last slot.`;
+  });
+  const voters =
+    holders.length < Math.min(former.length, fewestMasters)
+      ? [
+          `Only ${counted(holders.length, 'master')} ${holders.length === 1 ? has : have} slots. Automatic failover needs at least ${fewestMasters}.`,
+        ]
+      : [];
+  // A new shard counts if all others have replicas.
+  const hadReplica = (id: string): boolean =>
+    former.includes(id)
+      ? hasReplica(before, id)
+      : former.length > 0 && former.every((other) => hasReplica(before, other));
+  const unprotected = holders
+    .filter((id) => !hasReplica(after, id) && hadReplica(id))
+    .map((id) => `${nameOf(id)} ${has} slots but no replica.`);
+  return [...demoted, ...voters, ...unprotected];
+}

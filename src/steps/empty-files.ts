@@ -1,0 +1,40 @@
+/**
+ * Makes a node that was reset write its files again. CLUSTER RESET deletes the keys only from memory: after a restart
+ * the node would load them and claim their slots.
+ */
+import { ReplyError } from '../client/command.ts';
+import { TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
+import { poll, type StepContext } from '../runtime/context.ts';
+
+/** Only warns if that fails, since the node has left its shard either way. */
+export async function emptyFiles(address: Address, context: StepContext): Promise<void> {
+  const client = context.pool.at(address);
+  let info: InfoFields = new Map();
+  const untilIdle = (): Promise<void> =>
+    poll(
+      { ...context, signal: undefined },
+      async () => {
+        info = parseInfo(String(await client.demand(['INFO', 'persistence'], { repeatable: true })));
+        return ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'].find(
+          (field) => info.get(field) === '1',
+        );
+      },
+      () => new TribError('timeout', 'it is still saving'),
+    );
+  try {
+    await untilIdle();
+    const command = info.get('aof_enabled') === '1' ? 'BGREWRITEAOF' : 'SAVE';
+    const [reply] = await client.pipeline([[command]]);
+    if (reply instanceof ReplyError) throw new TribError('failed', `it refuses ${command}`);
+    if (command === 'SAVE') return;
+    await untilIdle();
+    if (info.get('aof_last_bgrewrite_status') === 'err') throw new TribError('failed', `${command} failed`);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    const file = info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file';
+    const message = `The ${file} of ${formatAddress(address)} may still have keys: ${error.message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
+    context.emit({ type: 'note', severity: 'warning', message });
+  }
+}
