@@ -81,9 +81,9 @@ export class RunRecord {
   }
 
   /** Lines with the command that continues; empty if nothing is left. */
-  howToGoOn(left: readonly Step[]): string[] {
+  howToGoOn(left: readonly Step[], aim = 'To continue'): string[] {
     if (this.#plan?.operation === 'sync') return ['To continue, run the same command again.'];
-    return howLines('To continue', this.goOn(left), this.#session);
+    return howLines(aim, this.goOn(left), this.#session);
   }
 
   whatIsLeft(left: readonly Step[]): string {
@@ -121,7 +121,7 @@ export class RunRecord {
       error.hint,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
-      ...(isOutdated(error) ? [] : this.howToGoOn(left)),
+      ...(isOutdated(error) ? [] : this.howToGoOn(left, 'To continue once the cause is removed')),
     ];
     return new TribError(error.code, error.message, {
       hint: hint.filter((line) => line !== undefined).join('\n'),

@@ -4,6 +4,7 @@ import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
 import { messageOf, TribError } from '../../src/core/errors.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
+import { Conflict } from '../../src/runtime/conflict.ts';
 import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
@@ -41,6 +42,15 @@ function hintAfter(error: TribError, isTerminal: boolean): string {
 describe('an operation that ended early', () => {
   it('does not count slots that an earlier run moved as left', () => {
     expect(hintAfter(new TribError('failed', 'x'), true)).toContain('Stopped: 0 slots moved, 2 left.');
+  });
+
+  it('advises no command that would be refused or find nothing to do', () => {
+    expect(hintAfter(new TribError('failed', 'x'), false)).toContain('trib fix');
+    expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');
+    const record = new RunRecord('plan.json', { accessWords: [] } as unknown as Session, new Journal({}));
+    record.saw({ type: 'planned', plan, topology });
+    expect(record.goOn([step])).toEqual(['trib apply plan.json --yes']);
+    expect(record.goOn([{ kind: 'wait-agreement', nodes: [], roles: false }])).toEqual([]);
   });
 
   it('shows on a terminal how to continue in spite of conflicting keys', () => {

@@ -135,7 +135,7 @@ describeOnRedis7('trib create', (redis7) => {
     expect(said).toContain(
       '127.0.0.1:7001 gets no reply to its handshake from the bus port 1 of 127.0.0.1:7002',
     );
-    expect(said).toContain('To continue:\n  trib resume 127.0.0.1:7001 --yes');
+    expect(said).toContain('To continue once the cause is removed:\n  trib resume 127.0.0.1:7001 --yes');
     const first = cluster.addresses[0] ?? '';
     const forgotten = await trib(['resume', first, '--forget']);
     expect([forgotten.code, forgotten.stdout]).toEqual([

@@ -1,0 +1,173 @@
+/** Create, reshard, scale-out and scale-in with settings that are not the defaults. test/lives combines many more. */
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { TestNode } from '../../../src/testing/index.ts';
+import { infoOf, limit, runToEnd, Scene } from '../../engine/scene.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import {
+  type LiveCluster,
+  slotCountsOf,
+  startAlone,
+  startCluster,
+  textsOf,
+} from '../../helpers/servers/clusters.ts';
+import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+async function ending(starting: Promise<LiveCluster>): Promise<LiveCluster> {
+  const live = await starting;
+  onTestFinished(() => live.stop());
+  return live;
+}
+
+async function succeed(line: string): Promise<string> {
+  const { code, stdout, stderr } = await trib([...line.split(' '), '--yes']);
+  expect(code, `${line}\n${stdout.slice(-800)}${stderr}`).toBe(0);
+  return stdout;
+}
+
+/** {06S} is slot 0. */
+const fill = (node: TestNode | undefined): Promise<unknown> | undefined =>
+  node?.send(Array.from({ length: 100 }, (_, index) => ['SET', `{06S}${index}`, 'value']));
+
+describe('create', () => {
+  it('assigns the slots directly without cluster-require-full-coverage', async () => {
+    const directives = [['cluster-require-full-coverage', 'no']] as const;
+    const live = await ending(startAlone(6, { engine: 'bundled', directives }));
+    const line = `create ${live.addresses.join(' ')} --replicas 1`;
+    expect(await succeed(`${line} --dry-run --json`)).not.toContain('activate-masters');
+    await succeed(line);
+    expect(await slotCountsOf(live)).toEqual([5461, 5462, 5461, 0, 0, 0]);
+  });
+
+  it('names min-replicas-to-write before and after, if there are too few replicas', async () => {
+    const directives = [['min-replicas-to-write', '1']] as const;
+    const live = await ending(startAlone(3, { engine: 'bundled', nodeTimeoutMs: 500, directives }));
+    expect(await succeed(`create ${live.addresses.join(' ')}`)).toMatch(
+      /min-replicas-to-write will refuse every write.*Performing hash slots.*min-replicas-to-write refuse every write/s,
+    );
+  });
+
+  it('advises one fix with all nodes that have loaded the files of an earlier cluster', async () => {
+    const directives = [['appendonly', 'yes']] as const;
+    const live = await ending(startCluster(3, { engine: 'bundled', processes: true, directives }));
+    for (const [index, key] of ['b', 'c', 'a'].entries()) await live.call(index, 'SET', key, 'value');
+    for (const node of live.nodes) await node.kill();
+    for (const node of live.nodes) await node.restart({ data: true, nodesConf: false });
+    const { code, stderr } = await trib(['create', ...live.addresses, '--yes']);
+    expect(code).toBe(5);
+    const advised = /trib (fix .*)/.exec(stderr)?.[1] ?? '';
+    expect(advised).toBe(`fix ${live.addresses.join(' ')}`);
+    await succeed(advised);
+    expect(String(await live.call(0, 'CLUSTER', 'INFO'))).toContain('cluster_size:3');
+    expect(await textsOf(live, 'DBSIZE')).toEqual(['1', '1', '1']);
+  });
+});
+
+describe('a move', () => {
+  const ofRedisCli = '+cluster +migrate +restore +restore-asking +select +info +ping'.split(' ');
+  const asOperator = { credentials: { username: 'ops', password: 'secret' } };
+  const sceneFor = async (
+    engine: TestEngine,
+    way: 'auto' | 'migrate',
+    rules: readonly string[],
+  ): Promise<Scene> => {
+    const scene = await Scene.start({ engine, command: 'reshard', way, keys: 100 }, onTestFinished);
+    for (const node of scene.servers)
+      await node.call('ACL', 'SETUSER', 'ops', 'on', '>secret', '~*', ...rules);
+    return scene;
+  };
+
+  it.each(['auto', 'migrate'] as const)(
+    'needs only the rights that redis-cli needs, with the engine %s',
+    needs('redis-8.8'),
+    async (way) => {
+      const scene = await sceneFor('redis-8.8', way, ofRedisCli);
+      const { code, text } = await runToEnd(scene.begin(asOperator));
+      expect(code, text).toBe(0);
+      expect(text.match(/may not run .*MULTI/g) ?? []).toHaveLength(way === 'auto' ? 0 : 1);
+      expect(await scene.lostKeys()).toEqual([]);
+      expect(await scene.target.call('DBSIZE')).toBe(100);
+    },
+  );
+
+  it('says beforehand that it cannot fall back to MIGRATE', async () => {
+    const scene = await sceneFor('bundled', 'auto', ['+@all', '-migrate']);
+    const { code, text } = await runToEnd(scene.begin(asOperator));
+    expect(code, text).toBe(0);
+    expect(text).toMatch(/may not run MIGRATE on .*, so the move stops if the servers refuse/);
+  });
+
+  it('leaves the last connections of a node to others', needs('valkey-9'), async () => {
+    const live = await ending(startCluster(6, { engine: 'valkey-9', replicas: 1, nodeTimeoutMs: 3000 }));
+    const [source, target] = live.nodes as [TestNode, TestNode];
+    await fill(source);
+    for (const node of [source, target]) {
+      const used = (await infoOf(node, 'connected_clients')) + (await infoOf(node, 'cluster_connections'));
+      await node.call('CONFIG', 'SET', 'maxclients', used + 8);
+    }
+    const line = `reshard ${source.address} --from ${source.address} --to ${target.address} --slots 100`;
+    expect(await succeed(`${line} --engine migrate`)).toContain('near maxclients');
+    expect(await target.call('DBSIZE')).toBe(100);
+    for (const node of [source, target]) expect(await infoOf(node, 'rejected_connections')).toBe(0);
+  });
+
+  it('treats a master that gets its keys from a full cache as a cache', async () => {
+    const scene = await Scene.start(
+      { engine: 'bundled', command: 'reshard', way: 'migrate' },
+      onTestFinished,
+    );
+    const { source, target } = scene;
+    await limit(source, -50_000, 'allkeys-lru');
+    await source.call('SET', scene.keyOf(0), 'evicts others');
+    await until(async () => (await infoOf(source, 'evicted_keys')) > 0, 'evictions');
+    await limit(target, 1_500_000, 'allkeys-lru');
+    const { code, text, account } = await runToEnd(scene.begin());
+    expect(code, text).toBe(0);
+    expect(account?.evicted).toBeGreaterThan(0);
+  });
+
+  it('says before and after that it takes away a master', async () => {
+    const live = await ending(startCluster(3, { engine: 'bundled' }));
+    const [a, b, c] = live.addresses;
+    expect(await succeed(`reshard ${a} --from ${c} --to ${b} --slots 10000`)).toMatch(
+      /will become a replica.*Only 2 masters will have slots.*Moving slot \d+ from [\d.]+:.*Only 2 masters now have slots/s,
+    );
+  });
+});
+
+it('scales out with three commands in a row under min-replicas-to-write', async () => {
+  const live = await ending(
+    startCluster(6, { engine: 'bundled', replicas: 1, spares: 2, nodeTimeoutMs: 3000 }),
+  );
+  const [seed, master, replica] = [0, 6, 7].map((index) => live.nodes[index]) as [
+    TestNode,
+    TestNode,
+    TestNode,
+  ];
+  await fill(seed);
+  for (const node of live.nodes) await node.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
+  await master.call('CONFIG', 'SET', 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', 2);
+  await succeed(`add-node ${master.address} ${seed.address}`);
+  await succeed(`add-node ${replica.address} ${seed.address} --replica`);
+  await succeed(`rebalance ${seed.address} --use-empty-masters`);
+  expect((await slotCountsOf(live))[6]).toBe(4096);
+  expect(await infoOf(replica, 'master_port')).toBe(master.port);
+});
+
+it.each(['yes', 'no'])(
+  'leaves no keys in the files of a removed node, with appendonly %s',
+  async (appendonly) => {
+    const directives = [['appendonly', appendonly]] as const;
+    const live = await ending(
+      startCluster(2, { engine: 'bundled', replicas: 1, processes: true, directives }),
+    );
+    const [master, replica] = live.nodes as [TestNode, TestNode];
+    await fill(master);
+    await until(async () => (await replica.call('DBSIZE')) === 100, 'the keys on the replica');
+    await replica.call('SAVE');
+    await succeed(`del-node ${master.address} ${replica.address}`);
+    await replica.kill();
+    await replica.restart({ data: true, nodesConf: true });
+    expect(await live.call(1, 'DBSIZE')).toBe(0);
+  },
+);

@@ -1,0 +1,71 @@
+import { describe, expect, it } from 'vitest';
+import type { Topology } from '../../src/cluster/topology.ts';
+import { planAddNode } from '../../src/operations/add-node/plan.ts';
+import { planDelNode } from '../../src/operations/del-node/plan.ts';
+import { planReshard } from '../../src/operations/reshard/plan.ts';
+import { defaultMoveOptions as options, type Plan } from '../../src/plan/plan.ts';
+import { rolesAfter, rolesOf, weakenings } from '../../src/plan/resilience.ts';
+import { clusterOf, idOf, threeAndThree } from '../helpers/fakes/views.ts';
+
+const cluster = clusterOf(threeAndThree);
+const withEmptyMaster = clusterOf([...threeAndThree, { number: 7 }]);
+const fewMasters = 'Only 2 masters will have slots. Automatic failover needs at least 3.';
+
+const warningsOf = (plan: Plan, topology: Topology, staysMaster = false): string[] =>
+  weakenings(
+    rolesOf(topology),
+    rolesAfter(plan, topology, () => staysMaster),
+    'planned',
+  );
+const reshard = (topology: Topology, target: number, slots: number): Plan =>
+  planReshard(topology, { sourceIds: [idOf(3)], targetId: idOf(target), slots, options });
+
+describe('what a plan does to the resilience', () => {
+  it('is nothing while the source keeps a slot', () => {
+    expect(warningsOf(reshard(cluster, 2, 5460), cluster)).toEqual([]);
+  });
+
+  it('names a master that becomes a replica, and the lost majority', () => {
+    expect(warningsOf(reshard(cluster, 2, 10_000), cluster)).toEqual([
+      '127.0.0.1:7003 will become a replica of 127.0.0.1:7002, which takes its last slot.',
+      fewMasters,
+    ]);
+  });
+
+  it('does not count a master without slots as a voter', () => {
+    expect(warningsOf(reshard(cluster, 2, 10_000), cluster, true)).toEqual([fewMasters]);
+  });
+
+  it('names a new shard without a replica', () => {
+    expect(warningsOf(reshard(withEmptyMaster, 7, 10), withEmptyMaster)).toEqual([
+      '127.0.0.1:7007 will have slots but no replica.',
+    ]);
+  });
+
+  it('names a master that loses its last replica', () => {
+    const plan = planDelNode(cluster, { nodeId: idOf(4), drain: false, options });
+    expect(warningsOf(plan, cluster)).toEqual(['127.0.0.1:7001 will have slots but no replica.']);
+  });
+
+  it('does not call a removed master a replica', () => {
+    const plan = planDelNode(cluster, { nodeId: idOf(3), drain: true, options });
+    expect(warningsOf(plan, cluster)).toEqual([fewMasters]);
+  });
+});
+
+describe('a new replica', () => {
+  const masterIn = (topology: Topology): string | undefined => {
+    const [node] = clusterOf([{ number: 9 }]).nodes;
+    if (node === undefined) throw new Error('no node');
+    const { steps } = planAddNode(topology, { node, libraries: 0 }, { as: 'replica', masterId: undefined });
+    return steps.find((step) => step.kind === 'replicate')?.master.id;
+  };
+
+  it('goes to a new master without slots if all others have a replica', () => {
+    expect(masterIn(withEmptyMaster)).toBe(idOf(7));
+  });
+
+  it('goes to a master with slots first', () => {
+    expect(masterIn(clusterOf([{ number: 7 }, ...threeAndThree.slice(0, 5)]))).toBe(idOf(3));
+  });
+});
