@@ -90,14 +90,13 @@ export class RunRecord {
     if (this.#plan?.operation === 'sync') return 'The target no longer follows the source.';
     const slots = slotsLeft(left, this.#movedBefore);
     if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
-    if (!left.some(isWorthResuming))
-      return 'Stopped: all changes are made, but not all nodes may know them yet.';
+    if (!this.#canResume(left)) return 'Stopped: all changes are made, but not all nodes may know them yet.';
     return `Stopped: ${left.length} ${left.length === 1 ? 'step' : 'steps'} left.`;
   }
 
   goOn(left: readonly Step[]): string[] {
     const plan = this.#plan;
-    if (plan === undefined || !left.some(isWorthResuming)) return [];
+    if (plan === undefined || !this.#canResume(left)) return [];
     const { accessWords } = this.#session;
     const file = this.planFile;
     if (file === undefined) {
@@ -108,6 +107,11 @@ export class RunRecord {
     const isLatest =
       this.#journal.holds(file) && this.#journal.others(file, plan).every((other) => other.file < file);
     return [goOnCommand(plan, isLatest ? undefined : file, accessWords)];
+  }
+
+  /** `trib resume` finds nothing to do if only waits are left, except for nodes that have not formed their cluster. */
+  #canResume(left: readonly Step[]): boolean {
+    return left.some((step) => isWorthResuming(step) || this.#plan?.operation === 'create');
   }
 
   /** Adds what is left and how to continue to an error that ended the operation early. */

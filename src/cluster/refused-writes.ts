@@ -112,11 +112,17 @@ export function writeRefusalsOf(
   return found;
 }
 
-/** How many replicas are in sync, and how many a master requires for a write: at least one if CONFIG is denied. */
+export interface ReplicaQuota {
+  /** Replicas in sync. */
+  readonly good: number;
+  /** Replicas that the master requires for a write; a lower bound if CONFIG is denied. */
+  readonly wanted: number;
+}
+
 export function replicaQuota(
   info: InfoFields,
   settings: ReadonlyMap<string, string> | undefined,
-): { readonly good: number; readonly wanted: number } {
+): ReplicaQuota {
   // The field is missing if the limit is not in force.
   const good = infoNumber(info, 'min_slaves_good_slaves');
   if (good === undefined) return { good: 0, wanted: 0 };

@@ -6,13 +6,11 @@
 
 import type { Topology } from '../cluster/topology.ts';
 import type { Plan } from '../plan/plan.ts';
-import { rolesOf, weakenings } from '../plan/resilience.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import { Guards } from '../runtime/guards/guards.ts';
 import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
 import { type OperationOptions, stepContext, type Tools } from '../runtime/options.ts';
-import { surveyNow } from '../survey/survey.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
@@ -20,7 +18,7 @@ import { untilReplicasSync } from './new-replicas.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import type { Facts } from './preflight/facts.ts';
 import { Inspector } from './preflight/inspector.ts';
-import { resilienceRule } from './preflight/resilience.ts';
+import { askWeakenings } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
@@ -83,20 +81,14 @@ export async function* runPlan(
 
     const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
     if (failure !== undefined) throw failure;
-    if (tally.isComplete && approved.some(({ rule }) => rule === resilienceRule.name))
-      yield* reportWeakenings(topology, tools);
+    if (tally.isComplete)
+      for (const message of await askWeakenings(present, tools.pool))
+        yield { type: 'note', severity: 'warning', message };
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     guards.close();
     claim.release();
   }
-}
-
-/** Repeats the warnings of the preflight as far as they have come true. */
-async function* reportWeakenings(before: Topology, tools: Tools): AsyncGenerator<TribEvent, void> {
-  const now = await surveyNow(before, tools);
-  for (const message of weakenings(rolesOf(before), rolesOf(now), 'done'))
-    yield { type: 'note', severity: 'warning', message };
 }
 
 async function* save(plan: Plan, { savePlan }: OperationOptions): AsyncGenerator<TribEvent, void> {

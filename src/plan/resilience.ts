@@ -78,14 +78,32 @@ export function rolesAfter({ steps }: Plan, topology: Topology, staysMaster: (id
   return roles;
 }
 
-/** A sentence for each way in which the cluster is weaker afterwards. A failover within a shard is none. */
-export function weakenings(before: Roles, after: Roles, when: 'planned' | 'done'): string[] {
+function countReplicas(roles: Roles, id: string): number {
+  return [...roles.values()].filter(({ masterId }) => masterId === id).length;
+}
+
+/** IDs of the masters with slots that have fewer replicas afterwards. */
+export function losingReplicas(before: Roles, after: Roles): string[] {
+  return [...after]
+    .filter(([id, { slots }]) => slots > 0 && countReplicas(after, id) < countReplicas(before, id))
+    .map(([id]) => id);
+}
+
+/**
+ * A sentence for each way in which the cluster is weaker afterwards. A failover within a shard is none. `minReplicas`:
+ * min-replicas-to-write of the masters that lose replicas.
+ */
+export function weakenings(
+  before: Roles,
+  after: Roles,
+  when: 'planned' | 'done',
+  minReplicas: ReadonlyMap<string, number> = new Map(),
+): string[] {
   const [becomes, has, have] =
     when === 'planned' ? ['will become', 'will have', 'will have'] : ['is now', 'now has', 'now have'];
   const holdersOf = (roles: Roles): string[] =>
     [...roles].filter(([, { slots }]) => slots > 0).map(([id]) => id);
-  const hasReplica = (roles: Roles, id: string): boolean =>
-    [...roles.values()].some(({ masterId }) => masterId === id);
+  const hasReplica = (roles: Roles, id: string): boolean => countReplicas(roles, id) > 0;
   const [former, holders] = [holdersOf(before), holdersOf(after)];
   const nameOf = (id: string): string => after.get(id)?.name ?? id;
 
@@ -108,5 +126,11 @@ export function weakenings(before: Roles, after: Roles, when: 'planned' | 'done'
   const unprotected = holders
     .filter((id) => !hasReplica(after, id) && hadReplica(id))
     .map((id) => `${nameOf(id)} ${has} slots but no replica.`);
-  return [...demoted, ...voters, ...unprotected];
+  const unwritable = [...minReplicas]
+    .filter(([id, wanted]) => holders.includes(id) && countReplicas(after, id) < wanted)
+    .map(
+      ([id]) =>
+        `${nameOf(id)} ${when === 'planned' ? 'will refuse' : 'now refuses'} every write (NOREPLICAS) until you add a replica or lower its min-replicas-to-write.`,
+    );
+  return [...demoted, ...voters, ...unprotected, ...unwritable];
 }

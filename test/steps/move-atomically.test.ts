@@ -2,12 +2,14 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/plan/plan.ts';
+import { chooseDialect } from '../../src/engine/preflight/choose-engine.ts';
+import { defaultMoveOptions, type MoveOptions, type MoveSlots, PLAN_VERSION } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import type { StepContext } from '../../src/runtime/context.ts';
 import type { TribEvent } from '../../src/runtime/events.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
+import { clusterOf } from '../helpers/fakes/views.ts';
 
 /** For tests with real servers see atomic-migration.test.ts. */
 describe('Atomic slot migration of Valkey (scripted peers)', () => {
@@ -42,6 +44,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
       emit: (event) => events.push(event),
       signal,
       moveOptions: { ...defaultMoveOptions, ...options },
+      atomic: { dialect: 'valkey', mayFallBack: options.engine !== 'atomic' },
       joinTimeoutMs: 2000,
     };
     return { events, context };
@@ -117,22 +120,42 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     expect(peers.ownedBy('target').has(9)).toBe(true);
   });
 
+  /** The choice of the preflight for a move between the peers, which run Valkey 9.1. */
+  function choose(options: Partial<MoveOptions>): Promise<string | undefined> {
+    const { context } = running(options);
+    const cluster = clusterOf([{ number: 1, slots: '0-16383' }, { number: 2 }], { version: '9.1.0' });
+    const nodes = cluster.nodes.map((node, index) => ({
+      ...node,
+      address: peers.ref(index === 0 ? 'source' : 'target').address,
+      view: node.view && { ...node.view, brand: 'valkey' as const },
+    }));
+    const plan = { version: PLAN_VERSION, operation: 'drain', seed: cluster.seed } as const;
+    return chooseDialect(
+      { ...plan, options: context.moveOptions, steps: [stepOf(0, 9)] },
+      { ...cluster, nodes },
+      pool,
+    );
+  }
+
   it('is not used if the operator wants MIGRATE or one of its options', async () => {
     await start();
-    for (const options of [{ engine: 'migrate' }, { replace: true }, { keysPerSecond: 5 }] as const) {
-      // The peers do not support SETSLOT.
-      await expect(moveSlots(stepOf(0, 9), running(options).context)).rejects.toThrow('SETSLOT');
-    }
+    expect(await choose({})).toBe('valkey');
+    for (const options of [{ engine: 'migrate' }, { replace: true }, { keysPerSecond: 5 }] as const)
+      expect(await choose(options)).toBeUndefined();
+    // The peers do not support SETSLOT.
+    await expect(moveSlots(stepOf(0, 9), { ...running().context, atomic: undefined })).rejects.toThrow(
+      'SETSLOT',
+    );
     expect(peers.started).toEqual([]);
   });
 
   it('is refused if a node does not support it', async () => {
     await start();
     peers.offeredBy = ['source'];
-    await expect(moveSlots(stepOf(0, 9), running({ engine: 'atomic' }).context)).rejects.toMatchObject({
+    await expect(choose({ engine: 'atomic' })).rejects.toMatchObject({
       code: 'usage',
       message: `${peers.nameOf('target')} does not support atomic slot migration.`,
     });
-    await expect(moveSlots(stepOf(0, 9), running({ engine: 'auto' }).context)).rejects.toThrow('SETSLOT');
+    expect(await choose({ engine: 'auto' })).toBeUndefined();
   });
 });

@@ -3,6 +3,7 @@ import type { Users } from '../../cluster/acl-users.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
+import type { Roles } from '../../plan/resilience.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -16,6 +17,14 @@ export interface Facts {
   readonly denials: readonly Denial[];
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
+  readonly outlook: Outlook;
+}
+
+/** The cluster after the plan. */
+export interface Outlook {
+  readonly roles: Roles;
+  /** min-replicas-to-write of the masters that lose replicas, by ID. */
+  readonly minReplicas: ReadonlyMap<string, number>;
 }
 
 /** A server that sends or receives keys. */

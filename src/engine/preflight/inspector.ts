@@ -23,6 +23,7 @@ import {
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { probeRights } from './probe-rights.ts';
+import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type End, type PlannedRoute, routesOf } from './routes.ts';
 
@@ -67,7 +68,9 @@ export class Inspector {
           connect,
         );
       const flows = await this.#measure(routes, topology, connect);
+      const outlook = await askOutlook(present, topology, serversOf(routes), pool);
       const facts = {
+        outlook,
         plan,
         topology,
         options: this.#options,

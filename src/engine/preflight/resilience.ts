@@ -1,19 +1,44 @@
-/** Warns of a plan that leaves the cluster less able to survive a failure. Pure. */
-import { followFailovers } from '../../plan/follow-failovers.ts';
-import { rolesAfter, rolesOf, weakenings } from '../../plan/resilience.ts';
+/** Warns of a plan that leaves the cluster less able to survive a failure, before it runs and afterwards. */
+import type { ClientPool } from '../../client/pool.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { losingReplicas, rolesAfter, rolesOf, weakenings } from '../../plan/resilience.ts';
 import { allowMigration } from '../../runtime/temporary-settings.ts';
-import { type Rule, serversOf } from './facts.ts';
+import { askReplicaQuota } from '../../survey/replica-quota.ts';
+import { surveyNow } from '../../survey/survey.ts';
+import type { Facts, Outlook, Rule, Server } from './facts.ts';
 
 export const resilienceRule: Rule = {
   name: 'resilience',
   holds: 'The cluster keeps its masters and replicas.',
-  judge({ plan, topology, flows }) {
-    // A repair names its own risks, and assigns slots by steps that the prediction does not model.
-    if (plan.operation === 'fix') return undefined;
-    const settingsOf = (id: string) => serversOf(flows).find((server) => server.id === id)?.settings;
-    const staysMaster = (id: string): boolean => settingsOf(id)?.get(allowMigration) === 'no';
-    const after = rolesAfter(followFailovers(plan, topology), topology, staysMaster);
-    const messages = weakenings(rolesOf(topology), after, 'planned');
+  judge({ topology, outlook: { roles, minReplicas } }) {
+    const messages = weakenings(rolesOf(topology), roles, 'planned', minReplicas);
     return messages.length === 0 ? undefined : messages.map((message) => ({ outcome: 'warning', message }));
   },
 };
+
+/** `servers`: the ends of the moves. Throws a TribError. */
+export async function askOutlook(
+  plan: Plan,
+  topology: Topology,
+  servers: readonly Server[],
+  pool: ClientPool,
+): Promise<Outlook> {
+  const before = rolesOf(topology);
+  const staysMaster = (id: string): boolean =>
+    servers.find((server) => server.id === id)?.settings?.get(allowMigration) === 'no';
+  // A repair ends with a check, and assigns slots by steps that the prediction does not model.
+  const roles = plan.operation === 'fix' ? before : rolesAfter(plan, topology, staysMaster);
+  const quotas = losingReplicas(before, roles)
+    .flatMap((id) => nodeById(topology, id)?.view ?? [])
+    .map(async ({ id, address }) => [id, (await askReplicaQuota(pool.at(address))).wanted] as const);
+  return { roles, minReplicas: new Map(await Promise.all(quotas)) };
+}
+
+/** The warnings of the rule, as far as they have come true. Throws a TribError if no node answers. */
+export async function askWeakenings(facts: Facts, pool: ClientPool): Promise<string[]> {
+  if (resilienceRule.judge(facts) === undefined) return [];
+  const { topology, outlook } = facts;
+  const now = await surveyNow(topology, { pool });
+  return weakenings(rolesOf(topology), rolesOf(now), 'done', outlook.minReplicas);
+}

@@ -2,19 +2,17 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
-import { replicaQuota } from '../../cluster/refused-writes.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
-import { askSettings } from '../../survey/ask-settings.ts';
+import { askReplicaQuota } from '../../survey/replica-quota.ts';
 import { askNode, survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
@@ -93,7 +91,7 @@ export async function lackingReplicas(pool: ClientPool, topology: Topology): Pro
   const reasons = slotHolders(topology).map(async ({ id, address, view }) => {
     const replicas = replicasOf(topology, id).length;
     if (view === undefined || replicas === 0) return [];
-    const { good, wanted } = await askQuota(pool, address);
+    const { good, wanted } = await askReplicaQuota(pool.at(address));
     return good < Math.min(replicas, wanted)
       ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
       : [];
@@ -106,7 +104,7 @@ async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<
   const masters = steps.flatMap((step) => (step.kind === 'assign-slots' ? step.node : []));
   const names = masters.map(async ({ id, address }) => {
     const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
-    return (await askQuota(pool, address)).wanted > replicas ? [formatAddress(address)] : [];
+    return (await askReplicaQuota(pool.at(address))).wanted > replicas ? [formatAddress(address)] : [];
   });
   return (await Promise.all(names)).flat();
 }
@@ -114,13 +112,4 @@ async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<
 function unwritableNote(names: readonly string[], verb: string): TribEvent {
   const message = `Masters with fewer replicas than min-replicas-to-write ${verb} every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
   return { type: 'note', severity: 'warning', message };
-}
-
-async function askQuota(pool: ClientPool, address: Address): Promise<ReturnType<typeof replicaQuota>> {
-  const client = pool.at(address);
-  const [info, settings] = await Promise.all([
-    client.demand(['INFO', 'replication'], { repeatable: true }),
-    askSettings(client, ['min-replicas-to-write']),
-  ]);
-  return replicaQuota(parseInfo(String(info)), settings);
 }

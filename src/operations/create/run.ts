@@ -63,7 +63,6 @@ const promotionSettings = new Map([
   ['cluster-migration-barrier', '1'],
   ['min-replicas-to-write', '0'],
   ['replica-serve-stale-data', 'yes'],
-  ['repl-diskless-load', 'disabled'],
 ]);
 
 /** True if all nodes show that the step activate-masters works on them. It only saves time, so any doubt rules it out. */

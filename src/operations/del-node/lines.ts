@@ -2,7 +2,7 @@
 
 import type { Output } from '../../cli/views/output.ts';
 import { closing, movedText, startLines } from '../../cli/views/plan-lines.ts';
-import { nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
+import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -48,15 +48,8 @@ export const output: Output = {
 /** What the operator should know before a node is removed. */
 function risksOf(steps: readonly Step[], topology: Topology): string[] {
   const node = nodeById(topology, steps.find((step) => step.kind === 'forget')?.id ?? '');
-  if (node === undefined) return [];
-  const master = nodeById(topology, node.masterId ?? '');
-  const isLast = master !== undefined && replicasOf(topology, master.id).length === 1;
+  if (node === undefined || node.view !== undefined) return [];
   return [
-    ...(isLast ? [`This is the only replica of ${nameOfNode(master)}.`] : []),
-    ...(node.view === undefined
-      ? [
-          `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
-        ]
-      : []),
+    `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,
   ];
 }

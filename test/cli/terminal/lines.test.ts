@@ -98,8 +98,7 @@ describe('the plan to remove a node', () => {
     return planLines(plan, preview, session).join('\n');
   };
 
-  it('warns if a master loses its only replica', () => {
-    expect(removal(4)).toContain('! This is the only replica of 127.0.0.1:7001.');
+  it('adds no warning for a node that answers', () => {
     expect(removal(5)).not.toContain('!');
   });
 

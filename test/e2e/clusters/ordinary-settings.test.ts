@@ -154,6 +154,14 @@ it('scales out with three commands in a row under min-replicas-to-write', async 
   expect(await infoOf(replica, 'master_port')).toBe(master.port);
 });
 
+it('warns before and after del-node leaves a master below min-replicas-to-write', async () => {
+  const live = await ending(startCluster(3, { engine: 'bundled', replicas: 2 }));
+  await live.call(0, 'CONFIG', 'SET', 'min-replicas-to-write', 2);
+  expect(await succeed(`del-node ${live.addresses[0]} ${live.addresses[1]}`)).toMatch(
+    /will refuse every write.*CLUSTER FORGET.*now refuses every write/s,
+  );
+});
+
 it.each(['yes', 'no'])(
   'leaves no keys in the files of a removed node, with appendonly %s',
   async (appendonly) => {
