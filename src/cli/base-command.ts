@@ -7,6 +7,7 @@ import { Command } from '@oclif/core/command';
 import { boolean, string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
+import type { Dialect } from './dialects/dialect.ts';
 import { passwordOf, secretsOf } from './environment.ts';
 import { seconds } from './flags.ts';
 import type { HelpGroup } from './help.ts';
@@ -74,6 +75,8 @@ export const givenPasswords: string[] = [];
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
   declare static group?: HelpGroup;
+  /** Set by main.ts if the command line was one for redis-cli. */
+  declare dialect?: Dialect;
 
   /** Opens the session of this run. A password in an address counts if no flag gives one. */
   protected async session(
@@ -104,6 +107,7 @@ export abstract class BareCommand extends Command {
       tls,
       client: connectTimeout === undefined ? {} : { connectTimeoutMs: connectTimeoutMsOf(connectTimeout) },
       accessWords,
+      dialect: this.dialect,
     });
   }
 
@@ -123,7 +127,11 @@ export abstract class BareCommand extends Command {
     const { failureOf, reportFailure } = await import('./report-error.ts');
     const { translateUsageError } = await import('./usage-error.ts');
     const secrets = [...givenPasswords, ...secretsOf(process.env)];
-    await reportFailure(failureOf(translateUsageError(error, this.id ?? ''), secrets), this.#modeOfWords());
+    await reportFailure(
+      failureOf(translateUsageError(error, this.id ?? ''), secrets),
+      this.#modeOfWords(),
+      this.dialect,
+    );
   }
 
   /** Output mode for errors that occur while flags are parsed. */

@@ -1,6 +1,6 @@
 /** Runs a command that changes a cluster: shows the plan, asks for confirmation and starts the operation. */
 
-import type { TribEvent } from '../runtime/events.ts';
+import { type Finished, type TribEvent, unchanged } from '../runtime/events.ts';
 import type { OperationOptions } from '../runtime/options.ts';
 import type { WaitForNodesOptions } from '../runtime/wait-for-nodes.ts';
 import { Asker } from './ask.ts';
@@ -37,6 +37,17 @@ export interface Change {
   readonly asker?: Asker;
 }
 
+/** The request of an operation throws this to end it with success, where redis-cli succeeds without a change. */
+export class NothingToDo extends Error {
+  readonly operation: Finished['operation'];
+
+  /** `state`: a sentence. */
+  constructor(operation: Finished['operation'], state: string) {
+    super(state);
+    this.operation = operation;
+  }
+}
+
 /** Runs the operation that `begin` returns. Throws what the operation throws. */
 export async function runChange(
   session: Session,
@@ -55,15 +66,26 @@ export async function runChange(
       approve: flags.yes || approvesAll(process.env) ? undefined : approve,
     },
     (options) =>
-      begin({
-        ...options,
-        allowEviction: flags['allow-eviction'],
-        ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
-        replicaTimeoutMs: flags['replica-timeout'],
-        allowDataLoss: flags['allow-data-loss'],
-        dryRun: flags['dry-run'],
-        waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),
-        ...(flags['join-timeout'] === undefined ? {} : { joinTimeoutMs: flags['join-timeout'] }),
-      }),
+      unlessNothingToDo(
+        begin({
+          ...options,
+          allowEviction: flags['allow-eviction'],
+          ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
+          replicaTimeoutMs: flags['replica-timeout'],
+          allowDataLoss: flags['allow-data-loss'],
+          dryRun: flags['dry-run'],
+          waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),
+          ...(flags['join-timeout'] === undefined ? {} : { joinTimeoutMs: flags['join-timeout'] }),
+        }),
+      ),
   );
+}
+
+async function* unlessNothingToDo(events: AsyncGenerator<TribEvent, void>): AsyncGenerator<TribEvent, void> {
+  try {
+    yield* events;
+  } catch (error) {
+    if (!(error instanceof NothingToDo)) throw error;
+    yield* unchanged(error.operation, error.message, 0);
+  }
 }

@@ -6,7 +6,8 @@ import type { Command } from '@oclif/core/command';
 import type { Config } from '@oclif/core/config';
 import { exitCodes, TribError } from '../core/errors.ts';
 import { givenPasswords } from './base-command.ts';
-import { isRedisCli, translateRedisCli } from './dialects/redis-cli.ts';
+import type { Dialect } from './dialects/dialect.ts';
+import { isRedisCli, type Translation, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
 import { exitAfterOutput, guardStreams } from './standard-streams.ts';
@@ -40,10 +41,10 @@ export async function main(commands: Commands, root: string): Promise<void> {
   guardStreams();
   reportCrashes(words);
   try {
-    const argv = isRedisCli(words)
+    const { argv, dialect }: Translation = isRedisCli(words)
       ? await ofRedisCli(words)
-      : translateRedisTrib(words, process.stdin.isTTY === true);
-    if (argv.length > 0 || words.length === 0) await runCommand(commands, argv, root);
+      : { argv: translateRedisTrib(words, process.stdin.isTTY === true) };
+    if (argv.length > 0 || words.length === 0) await runCommand(commands, argv, root, dialect);
   } catch (error) {
     await report(error, words);
   }
@@ -68,7 +69,12 @@ function reportCrashes(words: readonly string[]): void {
   });
 }
 
-async function runCommand(commands: Commands, argv: readonly string[], root: string): Promise<void> {
+async function runCommand(
+  commands: Commands,
+  argv: readonly string[],
+  root: string,
+  dialect: Dialect | undefined,
+): Promise<void> {
   const end = argv.indexOf('--');
   const words = end < 0 ? argv : argv.slice(0, end);
   const asksHelp = argv.length === 0 || argv[0] === 'help' || words.includes('--help');
@@ -81,17 +87,19 @@ async function runCommand(commands: Commands, argv: readonly string[], root: str
     return;
   }
   Found.id = name;
-  await (new Found(rest, quickConfig(root)) as unknown as { _run(): Promise<void> })._run();
+  const command = Object.assign(new Found(rest, quickConfig(root)), { dialect });
+  await (command as unknown as { _run(): Promise<void> })._run();
 }
 
 /** Returns the arguments for trib, or none after printing the help. */
-async function ofRedisCli(words: readonly string[]): Promise<readonly string[]> {
-  const { argv, inputAt } = translateRedisCli(words);
+async function ofRedisCli(words: readonly string[]): Promise<Translation> {
+  const translation = translateRedisCli(words);
+  const { argv, inputAt } = translation;
   if (argv.length === 0) {
     const { clusterHelp } = await import('./dialects/help.ts');
     process.stdout.write(clusterHelp());
   }
-  return inputAt === undefined ? argv : argv.with(inputAt, await allInput());
+  return inputAt === undefined ? translation : { ...translation, argv: argv.with(inputAt, await allInput()) };
 }
 
 async function allInput(): Promise<string> {

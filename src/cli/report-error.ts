@@ -4,8 +4,9 @@
  */
 import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.ts';
 import { escapeControls } from '../core/escape.ts';
+import type { Dialect } from './dialects/dialect.ts';
 import type { OutputMode } from './session.ts';
-import { writeError } from './standard-streams.ts';
+import { areStreamsJoined, writeError } from './standard-streams.ts';
 
 export interface Failure {
   readonly code: ErrorCode;
@@ -48,9 +49,10 @@ export function failureOf(error: unknown, secrets: readonly string[]): Failure {
 }
 
 /** Prints the failure and sets the exit code. */
-export async function reportFailure(failure: Failure, mode: OutputMode): Promise<void> {
+export async function reportFailure(failure: Failure, mode: OutputMode, dialect?: Dialect): Promise<void> {
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
+  if (mode === 'human' && dialect !== undefined) writeRefusal(failure, dialect);
   const data = { code: failure.code, exitCode, message: failure.message, hint: failure.hint };
   if (mode === 'json')
     process.stdout.write(`${JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2)}\n`);
@@ -64,6 +66,14 @@ export async function reportFailure(failure: Failure, mode: OutputMode): Promise
     const hint = failure.hint === undefined ? '' : `${failure.hint}\n`;
     writeError(`${failure.message}\n${hint}`);
   }
+}
+
+/** Prints the dialect's words for the failure, unless trib's message would repeat them in the same place. */
+function writeRefusal({ message }: Failure, dialect: Dialect): void {
+  const refusal = dialect.refusalFor(message);
+  if (refusal === undefined || (message.startsWith(refusal.text) && areStreamsJoined())) return;
+  if (refusal.stream === 'stdout') process.stdout.write(`${refusal.text}\n`);
+  else writeError(`${refusal.text}\n`);
 }
 
 /** Shorter secrets would match ordinary text. */

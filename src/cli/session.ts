@@ -5,6 +5,7 @@
 import type { ClientOptions } from '../client/node-client.ts';
 import type { TlsSettings } from '../client/tls.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
+import type { Dialect } from './dialects/dialect.ts';
 import { writeError } from './standard-streams.ts';
 import { type Paint, paintFor, type Signs, signsFor } from './style.ts';
 
@@ -29,6 +30,8 @@ export interface Session {
   readonly client: Partial<ClientOptions>;
   /** Connection flags of this run, for command lines that trib suggests. They never contain a password. */
   readonly accessWords: readonly string[];
+  /** Only with --cluster. */
+  readonly dialect?: Dialect | undefined;
   write(text: string): void;
   writeError(text: string): void;
 }
@@ -44,6 +47,7 @@ export interface SessionOptions {
   readonly tls: TlsSettings | undefined;
   readonly client: Partial<ClientOptions>;
   readonly accessWords: readonly string[];
+  readonly dialect: Dialect | undefined;
 }
 
 const usualWidth = 80;

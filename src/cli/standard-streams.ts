@@ -49,7 +49,8 @@ export function writeError(text: string): void {
   (stdout.writableLength > 0 && areStreamsJoined() ? stdout : stderr).write(text);
 }
 
-function areStreamsJoined(): boolean {
+/** True with `2>&1`, and on a terminal. */
+export function areStreamsJoined(): boolean {
   const [out, err] = [fstatSync(STDOUT), fstatSync(STDERR)];
   return out.ino !== 0 && out.ino === err.ino && out.dev === err.dev;
 }

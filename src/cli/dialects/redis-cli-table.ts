@@ -10,10 +10,13 @@ export interface Option {
   readonly valued: boolean;
   /** Without dashes. Undefined: the option is accepted and ignored. */
   readonly flag: string | undefined;
+  /** Only for counts: the limit of the flag. Greater values have the same effect as this one. */
+  readonly max?: number;
 }
 
 const toggle = (flag?: string): Option => ({ valued: false, flag });
 const valued = (flag?: string): Option => ({ valued: true, flag });
+const count = (flag: string, max = Number.MAX_SAFE_INTEGER): Option => ({ valued: true, flag, max });
 
 /** Options of every command, except -h, -p, -u, -x and -X, which are not simple flags. */
 export const commonOptions: Readonly<Record<string, Option>> = {
@@ -98,14 +101,14 @@ export const migrateOptions = ['pipeline', 'replace'];
 /** Options of the cluster manager, without the prefix "--cluster-". */
 export const clusterOptions: Readonly<Record<string, Option>> = {
   yes: toggle('yes'),
-  replicas: valued('replicas'),
+  replicas: count('replicas'),
   'master-id': valued('master-id'),
   slave: toggle('replica'),
   from: valued('from'),
   to: valued('to'),
-  slots: valued('slots'),
-  timeout: valued('timeout'),
-  pipeline: valued('pipeline'),
+  slots: count('slots', 16_384),
+  timeout: count('timeout', 2_147_483_647),
+  pipeline: count('pipeline', 100_000),
   replace: toggle('replace'),
   'use-atomic-slot-migration': toggle('engine=atomic'),
   copy: toggle('copy'),
@@ -152,7 +155,7 @@ const node = 'host:port';
 
 export const clusterCommands: Readonly<Record<string, ClusterCommand>> = {
   create: {
-    least: 2,
+    least: 1,
     most: any,
     words: 'host1:port1 ... hostN:portN',
     options: ['replicas', 'yes'],

@@ -3,8 +3,11 @@
  * tables are in redis-cli-table.ts.
  * Source: redis-cli.c parseOptions and createClusterManagerCommand, whose order of words this follows.
  */
+import { judgeBySlots } from '../../cluster/judge.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
+import type { Dialect } from './dialect.ts';
+import { refusalOfRedisCli } from './redis-cli-refusals.ts';
 import {
   type ClusterCommand,
   clusterCommands,
@@ -23,6 +26,7 @@ export interface Translation {
   readonly argv: readonly string[];
   /** Index of the argument to read from standard input. */
   readonly inputAt?: number;
+  readonly dialect?: Dialect;
 }
 
 /** True if --cluster appears before any word that is not an option of redis-cli. */
@@ -77,8 +81,8 @@ class Reader {
       throw new TribError('usage', `Unknown --cluster subcommand "${name}".`, { hint });
     const args = this.#withInput(this.#withAddress(command));
     if (args.words.length < command.least || args.words.length > command.most) {
-      throw new TribError('usage', `[ERR] Wrong number of arguments for --cluster ${name}.`, {
-        hint: `Expected: ${command.words}`,
+      throw new TribError('usage', '[ERR] Wrong number of arguments for specified --cluster sub command', {
+        hint: `Expected: --cluster ${name} ${command.words}`,
       });
     }
     // After "--", every word of `trib call` belongs to the Redis command.
@@ -86,9 +90,13 @@ class Reader {
     const tail = name === 'call' ? [first, '--', ...rest] : args.words;
     const head = [name, ...this.#flagWords(command)];
     const argv = [...head, ...tail];
+    const dialect: Dialect = {
+      judge: judgeBySlots,
+      refusalFor: (message) => refusalOfRedisCli(name, args.words, message),
+    };
     return args.inputAt === undefined
-      ? { argv }
-      : { argv, inputAt: argv.length - args.words.length + args.inputAt };
+      ? { argv, dialect }
+      : { argv, dialect, inputAt: argv.length - args.words.length + args.inputAt };
   }
 
   #takeWord(word: string): void {
@@ -202,17 +210,42 @@ class Reader {
   #flagWords({ options, consent }: ClusterCommand): string[] {
     const words = consent === 'never-asks' ? ['--yes'] : [];
     for (const [flag, value] of this.#flags) words.push(flagWord(flag, value));
-    for (const [name, value] of this.#clusterFlags) {
-      const flag = clusterOptions[name]?.flag;
+    for (const [name, given] of this.#clusterFlags) {
+      const { flag, max } = clusterOptions[name] ?? {};
+      const value = max === undefined || given === true ? given : countOf(given, max);
+      if (value === undefined) continue;
       // Like redis-cli, ignore the master unless a replica is added.
       if (name === 'master-id' && !this.#clusterFlags.has('slave')) continue;
       if (migrateOptions.includes(name) && this.#clusterFlags.has('use-atomic-slot-migration')) continue;
       if (flag !== undefined && options.includes(name)) words.push(flagWord(flag, value));
     }
-    if (options.includes('weight'))
-      words.push(...(this.#weights ?? []).map((weight) => `--weight=${weight}`));
+    if (options.includes('weight')) words.push(...weightWords(this.#weights ?? []));
     return words;
   }
+}
+
+/**
+ * Reads a count like redis-cli: without its decimals, and 0 or nothing as the default (undefined). Other text is left
+ * to the flag's parser.
+ */
+function countOf(text: string, max: number): string | undefined {
+  if (!/^\s*\d*(\.\d*)?\s*$/.test(text)) return text;
+  const count = Math.min(Number.parseInt(text, 10) || 0, max);
+  return count === 0 ? undefined : String(count);
+}
+
+/** As in redis-cli, the last weight of a node counts, and "1." and "1e0" are numbers. */
+function weightWords(weights: readonly string[]): string[] {
+  const byNode = new Map<string, string>();
+  for (const word of weights) {
+    const at = word.indexOf('=');
+    const text = word.slice(at + 1);
+    byNode.set(
+      word.slice(0, at),
+      /^[\d.e+-]+$/i.test(text) && Number(text) >= 0 ? String(Number(text)) : text,
+    );
+  }
+  return [...byNode].map(([node, weight]) => `--weight=${node}=${weight}`);
 }
 
 function flagWord(flag: string, value: string | true): string {

@@ -6,14 +6,31 @@ import type { Output } from './output.ts';
 
 export interface View {
   /** Fields of the JSON document that are printed after a failure too. */
-  readonly reports?: object;
+  readonly reports?: object | undefined;
   show(event: TribEvent): void;
   /** Completes the current line, before a question and after the last event or an error. */
   pause(): void;
 }
 
-/** Creates the view for the output mode. Loads the code for terminals only if needed. */
+/** Creates the view for the session. It shows findings with the severities of the session's dialect. */
 export async function viewFor(session: Session, output: Output): Promise<View> {
+  const view = await viewOfMode(session, output);
+  const judge = session.dialect?.judge;
+  if (judge === undefined) return view;
+  return {
+    get reports() {
+      return view.reports;
+    },
+    show: (event) =>
+      view.show(
+        event.type === 'checked' ? { ...event, findings: judge(event.findings, event.topology) } : event,
+      ),
+    pause: () => view.pause(),
+  };
+}
+
+/** Loads the code for terminals only if needed. */
+async function viewOfMode(session: Session, output: Output): Promise<View> {
   switch (session.mode) {
     case 'json':
       return new (await import('./json-view.ts')).JsonView(session, output);

@@ -31,7 +31,8 @@ export class Check extends TribCommand {
     const { output } = await import('./lines.ts');
     let isDenied = false;
     await play(session, { output }, async function* (options) {
-      for await (const event of check({ ...options, seeds, searchOwners: flags['search-multiple-owners'] })) {
+      const searchOwners = flags['search-multiple-owners'];
+      for await (const event of check({ ...options, seeds, searchOwners, judge: session.dialect?.judge })) {
         if (event.type === 'checked')
           isDenied = event.topology.nodes.some(({ refusal }) => refusal === 'denied');
         yield event;

@@ -1,5 +1,6 @@
 /** Surveys a cluster, or a group of Sentinels, and reports its problems. Changes nothing. */
 import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import type { Judge } from '../../cluster/judge.ts';
 import { slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
@@ -18,6 +19,8 @@ export type LookOptions = SeededOptions;
 export interface CheckOptions extends SeededOptions {
   /** Search for slots with several owners and for misplaced keys. */
   readonly searchOwners?: boolean;
+  /** Decides which findings fail the check. Default: their own severities. */
+  readonly judge?: Judge | undefined;
 }
 
 /** Ends with a "finished" event; `ok` if there are no errors. Throws a TribError if no seed answers. */
@@ -58,7 +61,8 @@ export async function* checkTopology(
     const slots = reportSlots(topology, facts, doubtful);
     yield { type: 'slots-examined', searched, slots };
   }
-  const ok = !hasErrors(findings) && (!searched || doubtful.size === 0);
+  const judged = options.judge?.(findings, topology) ?? findings;
+  const ok = !hasErrors(judged) && (!searched || doubtful.size === 0);
   yield finishedWithoutMoves('check', ok, clock.monotonicMs() - startMs);
 }
 

@@ -2,7 +2,9 @@
 
 import { Asker } from '../../cli/ask.ts';
 import { type ChangeFlags, runChange } from '../../cli/change.ts';
+import { approvesAll } from '../../cli/environment.ts';
 import type { OpenSession } from '../../cli/session.ts';
+import { fewestMasters, masterCount } from '../../cluster/placement.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { isTopologyFile, runCreateFrom } from '../topology/cli.ts';
@@ -38,6 +40,9 @@ export async function runCreate(
   const asker = new Asker(session);
   if (nodes.length === 0) nodes = await askForNodes(asker);
   refuseTwice(nodes);
+  const allowFewMasters =
+    flags['allow-few-masters'] ||
+    (session.dialect !== undefined && (await acceptsFewMasters(nodes.length, flags, asker)));
   const question = 'Can I set the above configuration?';
   await runChange(
     session,
@@ -50,9 +55,24 @@ export async function runCreate(
         waitServing: flags.wait === true,
         serveAtOnce: flags.wait !== false,
         ifNotExists: flags['if-not-exists'],
-        allowFewMasters: flags['allow-few-masters'],
+        allowFewMasters,
       }),
   );
+}
+
+/** valkey-cli creates one or two masters after a question of its own. Without a yes, redis-cli's refusal follows. */
+async function acceptsFewMasters(nodeCount: number, flags: CreateFlags, asker: Asker): Promise<boolean> {
+  const masters = masterCount(nodeCount, flags.replicas ?? 0);
+  if (masters === 0 || masters >= fewestMasters) return false;
+  if (flags.yes || approvesAll(process.env)) return true;
+  const question = `Automatic failover needs at least ${fewestMasters} masters, got ${masters}. Are you sure?`;
+  try {
+    return await asker.confirm(asker.onTerminal ? question : `${question} (type 'yes' to accept): `, '--yes');
+  } catch (error) {
+    // The pipe has no answer.
+    if (error instanceof TribError) return false;
+    throw error;
+  }
 }
 
 async function askForNodes(asker: Asker): Promise<Endpoint[]> {

@@ -20,18 +20,17 @@ export async function runFix(
   openSession: OpenSession,
 ): Promise<void> {
   const seeds = seedsOf(words);
-  await runChange(
-    await openSession(seeds),
-    { output, flags, question: 'Do you want to apply these repairs?' },
-    (options) =>
-      fix({
-        ...options,
-        seeds,
-        searchOwners: flags['search-multiple-owners'],
-        withUnreachable: flags['fix-with-unreachable-masters'],
-        rollBack: flags['roll-back'],
-        includeMoving: flags['fix-moving-slots'],
-        moveOptions: moveOptionsOf(flags),
-      }),
+  const session = await openSession(seeds);
+  await runChange(session, { output, flags, question: 'Do you want to apply these repairs?' }, (options) =>
+    fix({
+      ...options,
+      seeds,
+      searchOwners: flags['search-multiple-owners'],
+      withUnreachable: flags['fix-with-unreachable-masters'],
+      rollBack: flags['roll-back'],
+      includeMoving: flags['fix-moving-slots'],
+      moveOptions: moveOptionsOf(flags),
+      judge: session.dialect?.judge,
+    }),
   );
 }

@@ -5,6 +5,7 @@
  */
 
 import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import type { Judge } from '../../cluster/judge.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
@@ -45,6 +46,8 @@ export interface FixOptions extends SeededOptions {
   readonly includeMoving?: boolean;
   /** `replace`: if two nodes have different values for a key, keep the value of the node that serves its slot. */
   readonly moveOptions?: MoveOptions;
+  /** Decides which remaining findings fail the repair. Default: their own severities. */
+  readonly judge?: Judge | undefined;
 }
 
 /** Slots skipped because of their keys require another round; more rounds than this mean no progress. */
@@ -176,8 +179,9 @@ class Repair {
 
   /** Reports what is left after the last round. */
   async *#end({ topology, findings, facts, moving }: Look, plan: Plan): AsyncGenerator<TribEvent, void> {
+    const judged = this.#options.judge?.(findings, topology) ?? findings;
     const healthy = !hasErrors(
-      findings.filter((finding) => !this.#isAccepted(finding) && !isOfMoves(finding, moving.slots)),
+      judged.filter((finding) => !this.#isAccepted(finding) && !isOfMoves(finding, moving.slots)),
     );
     const searched = this.#options.searchOwners ?? false;
     const doubtful = slotsInDoubt(topology);

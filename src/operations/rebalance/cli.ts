@@ -4,6 +4,8 @@ import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
+import { nodesMatching } from '../../cluster/find-node.ts';
+import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type BalanceUnit, isLoadUnit } from '../../plan/plan.ts';
 import { output } from './lines.ts';
@@ -45,8 +47,26 @@ export async function runRebalance(
       },
       question: 'Do you want to proceed with the proposed rebalance plan?',
     },
-    (options) => rebalance({ ...options, seeds, measureMs, request: () => requestOf(flags, weights) }),
+    (options) =>
+      rebalance({
+        ...options,
+        seeds,
+        measureMs,
+        request: (topology) =>
+          requestOf(
+            flags,
+            session.dialect === undefined ? weights : [...weights, ...skipped(topology, weights)],
+          ),
+      }),
   );
+}
+
+/** redis-cli skips masters that do not answer, so those without slots get the weight 0, unless they have one. */
+function skipped(topology: Topology, weights: readonly string[]): string[] {
+  const named = weights.flatMap((word) => nodesMatching(topology, weightOf(word)[0]));
+  return mastersOf(topology)
+    .filter((node) => node.view === undefined && node.slotCount === 0 && !named.includes(node))
+    .map(({ id }) => `${id}=0`);
 }
 
 function isWeight(word: string): boolean {

@@ -4,12 +4,13 @@
  */
 
 import { Asker, type Choice } from '../../cli/ask.ts';
-import { type ChangeFlags, runChange } from '../../cli/change.ts';
+import { type ChangeFlags, NothingToDo, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession } from '../../cli/session.ts';
-import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { type ClusterNode, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { refuseMoves } from '../../plan/obstacles.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { output } from './lines.ts';
 import type { ReshardRequest } from './plan.ts';
@@ -44,14 +45,14 @@ export async function runReshard(
       reshard({
         ...options,
         seeds,
-        request: async (topology, idOf) =>
-          ranges === undefined
-            ? complete(topology, flags, asker, idOf)
-            : {
-                ranges,
-                targetId: flags.to ?? (await askForTarget(topology, asker)),
-                options: moveOptionsOf(flags),
-              },
+        request: async (topology, idOf) => {
+          if (ranges !== undefined) {
+            const targetId = flags.to ?? (await askForTarget(topology, asker));
+            return { ranges, targetId, options: moveOptionsOf(flags) };
+          }
+          const request = await complete(topology, flags, asker, idOf);
+          return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
+        },
       }),
   );
 }
@@ -73,6 +74,23 @@ async function complete(
     sourceIds,
     options: moveOptionsOf(flags),
   };
+}
+
+/** redis-cli skips the target among the sources, and succeeds if the others have no slots. */
+async function withoutIdleSources(
+  request: ReshardRequest,
+  topology: Topology,
+  idOf: MasterIdOf,
+): Promise<ReshardRequest> {
+  const { sourceIds, targetId } = request;
+  const ids =
+    sourceIds === 'all' ? topology.nodes.map(({ id }) => id) : await Promise.all(sourceIds.map(idOf));
+  const others = ids.filter((id) => id !== targetId);
+  if (others.length === 0) return request;
+  if (others.some((id) => nodeById(topology, id)?.slotCount !== 0))
+    return sourceIds === 'all' ? request : { ...request, sourceIds: others };
+  refuseMoves(topology, [], 'resharding');
+  throw new NothingToDo('reshard', 'The source nodes have no slots.');
 }
 
 function sourcesOf(words: readonly string[]): string[] | 'all' {

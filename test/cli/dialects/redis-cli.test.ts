@@ -15,6 +15,7 @@ describe('command lines of redis-cli', () => {
     ['--cluster create a:1 b:2 --cluster-replicas 1 --cluster-yes', 'create --replicas=1 --yes a:1 b:2'],
     ['--cluster create --cluster-replicas 1 a:1 b:2', 'create --replicas=1 a:1 b:2'],
     ['--cluster-yes --cluster create a:1 b:2', 'create --yes a:1 b:2'],
+    ['--cluster create a:1 --cluster-replicas 0', 'create a:1'],
     ['--cluster check a:1', 'check a:1'],
     ['--cluster check a 1 --cluster-search-multiple-owners', 'check --search-multiple-owners a 1'],
     ['-a pw --cluster info a:1', 'info --pass=pw a:1'],
@@ -40,6 +41,16 @@ describe('command lines of redis-cli', () => {
     [
       '--cluster rebalance a 1 --cluster-simulate --cluster-threshold 1.5',
       'rebalance --yes --simulate --threshold=1.5 a 1',
+    ],
+    [
+      '--cluster rebalance a:1 --cluster-weight x=2 y=1e1 x=1. z=',
+      'rebalance --yes --weight=x=1 --weight=y=10 --weight=z= a:1',
+    ],
+    ['--cluster reshard a:1 --cluster-slots 5461.33 --cluster-pipeline 0', 'reshard --slots=5461 a:1'],
+    ['--cluster reshard a:1 --cluster-slots 20000 --cluster-timeout 0', 'reshard --slots=16384 a:1'],
+    [
+      '--cluster reshard a:1 --cluster-slots many --cluster-timeout 5s',
+      'reshard --slots=many --timeout=5s a:1',
     ],
     ['--cluster add-node n:2 a:1', 'add-node --yes n:2 a:1'],
     ['--cluster add-node n:2 a:1 --cluster-master-id x', 'add-node --yes n:2 a:1'],
@@ -111,15 +122,18 @@ describe('command lines of redis-cli', () => {
   });
 
   it('-x and -X read an argument from standard input', () => {
-    expect(translateRedisCli(wordsOf('-x --cluster call a:1 set k'))).toEqual({
+    expect(translateRedisCli(wordsOf('-x --cluster call a:1 set k'))).toMatchObject({
       argv: ['call', 'a:1', '--', 'set', 'k', ''],
       inputAt: 5,
     });
-    expect(translateRedisCli(wordsOf('-X T --cluster call a:1 set T x'))).toEqual({
+    expect(translateRedisCli(wordsOf('-X T --cluster call a:1 set T x'))).toMatchObject({
       argv: ['call', 'a:1', '--', 'set', 'T', 'x'],
       inputAt: 4,
     });
-    expect(translateRedisCli(wordsOf('-x --cluster check'))).toEqual({ argv: ['check', ''], inputAt: 1 });
+    expect(translateRedisCli(wordsOf('-x --cluster check'))).toMatchObject({
+      argv: ['check', ''],
+      inputAt: 1,
+    });
   });
 
   it.each([
@@ -178,7 +192,7 @@ describe('command lines of redis-cli', () => {
         (command, chosen) => {
           const around = ['--cluster', ...command.split(' ')];
           const before = translateRedisCli([...chosen.flat(), ...around]);
-          expect(translateRedisCli([...around, ...chosen.flat()])).toEqual(before);
+          expect(translateRedisCli([...around, ...chosen.flat()]).argv).toEqual(before.argv);
           expect(isRedisCli([...chosen.flat(), ...around])).toBe(true);
         },
       ),
