@@ -5,6 +5,8 @@ import { type ClientOptions, NodeClient } from './node-client.ts';
 
 /** Connect timeout of an impatient pool. */
 const shortTimeoutMs = 1000;
+/** Handshakes with all nodes at once take that long on a busy machine. */
+const shortTlsTimeoutMs = 5000;
 
 export class ClientPool {
   readonly clock: Clock;
@@ -46,7 +48,8 @@ export class ClientPool {
    * retried for a while, since the node may be restarting. The caller closes the pool.
    */
   impatient(): ClientPool {
-    const options = { ...this.options, patienceMs: 0, connectTimeoutMs: shortTimeoutMs };
+    const connectTimeoutMs = this.options.tls === undefined ? shortTimeoutMs : shortTlsTimeoutMs;
+    const options = { ...this.options, patienceMs: 0, connectTimeoutMs };
     return new ClientPool(options, this.clock, this.#main);
   }
 

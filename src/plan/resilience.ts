@@ -7,6 +7,8 @@ import { nameOfRef, type Plan } from './plan.ts';
 
 interface Role {
   readonly name: string;
+  /** True if it does not answer, so that it cannot replace its master. */
+  readonly isDown?: boolean;
   slots: number;
   masterId: string | undefined;
 }
@@ -18,7 +20,12 @@ export function rolesOf({ nodes }: Topology): Map<string, Role> {
   return new Map(
     nodes.map((node) => [
       node.id,
-      { name: nameOfNode(node), slots: node.slotCount, masterId: node.masterId },
+      {
+        name: nameOfNode(node),
+        isDown: (node.view ?? node.refusal) === undefined,
+        slots: node.slotCount,
+        masterId: node.masterId,
+      },
     ]),
   );
 }
@@ -79,7 +86,7 @@ export function rolesAfter({ steps }: Plan, topology: Topology, staysMaster: (id
 }
 
 function countReplicas(roles: Roles, id: string): number {
-  return [...roles.values()].filter(({ masterId }) => masterId === id).length;
+  return [...roles.values()].filter(({ masterId, isDown }) => masterId === id && isDown !== true).length;
 }
 
 /** IDs of the masters with slots that have fewer replicas afterwards. */
@@ -125,7 +132,7 @@ export function weakenings(
       : former.length > 0 && former.every((other) => hasReplica(before, other));
   const unprotected = holders
     .filter((id) => !hasReplica(after, id) && hadReplica(id))
-    .map((id) => `${nameOf(id)} ${has} slots but no replica.`);
+    .map((id) => `${nameOf(id)} ${has} slots but no live replica.`);
   const unwritable = [...minReplicas]
     .filter(([id, wanted]) => holders.includes(id) && countReplicas(after, id) < wanted)
     .map(

@@ -5,7 +5,7 @@ import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { defaultMoveOptions as options, type Plan } from '../../src/plan/plan.ts';
 import { rolesAfter, rolesOf, weakenings } from '../../src/plan/resilience.ts';
-import { clusterOf, idOf, threeAndThree } from '../helpers/fakes/views.ts';
+import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const cluster = clusterOf(threeAndThree);
 const withEmptyMaster = clusterOf([...threeAndThree, { number: 7 }]);
@@ -38,13 +38,20 @@ describe('what a plan does to the resilience', () => {
 
   it('names a new shard without a replica', () => {
     expect(warningsOf(reshard(withEmptyMaster, 7, 10), withEmptyMaster)).toEqual([
-      '127.0.0.1:7007 will have slots but no replica.',
+      '127.0.0.1:7007 will have slots but no live replica.',
     ]);
   });
 
   it('names a master that loses its last replica', () => {
     const plan = planDelNode(cluster, { nodeId: idOf(4), drain: false, options });
-    expect(warningsOf(plan, cluster)).toEqual(['127.0.0.1:7001 will have slots but no replica.']);
+    expect(warningsOf(plan, cluster)).toEqual(['127.0.0.1:7001 will have slots but no live replica.']);
+  });
+
+  it('does not count a replica that is down', () => {
+    const members = [...threeAndThree, { number: 7, replicaOf: 1, flags: 'fail' }];
+    const topology = topologyOf(threeAndThree.map(({ number }) => viewOf(number, members)));
+    const plan = planDelNode(topology, { nodeId: idOf(4), drain: false, options });
+    expect(warningsOf(plan, topology)).toEqual(['127.0.0.1:7001 will have slots but no live replica.']);
   });
 
   it('does not call a removed master a replica', () => {

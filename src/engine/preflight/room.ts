@@ -37,16 +37,28 @@ export function estimateMemory(facts: Facts): MemoryEstimate[] {
 /** Records which nodes of the plan are full caches or get their keys from such, unless it has that record. */
 export function withCaches(plan: Plan, { flows }: Facts): Plan {
   if (plan.cacheIds !== undefined || flows.length === 0) return plan;
-  const isFull = ({ info }: Server): boolean => isFullCache(memoryOf(info));
-  const caches = serversOf(flows).filter((server) => {
-    const sources = flows
-      .filter(({ step, target, keys }) => target === server && step.kind === 'move-slots' && keys > 0)
-      .flatMap(({ source }) => source ?? []);
-    // Not every master of a cache is at its limit at every moment.
-    const isFed = sources.some(isFull) && sources.every(({ info }) => memoryOf(info).evictedKeys > 0);
-    return server.id !== '' && (isFull(server) || (isFed && memoryOf(server.info).evicts));
-  });
+  const caches = serversOf(flows).filter(
+    (server) =>
+      server.id !== '' &&
+      isCache(
+        server,
+        flows.filter(({ target }) => target === server),
+      ),
+  );
   return { ...plan, cacheIds: caches.map(({ id }) => id) };
+}
+
+/** `flows`: those that the server receives. */
+function isCache({ info }: Server, flows: readonly Flow[]): boolean {
+  const memory = memoryOf(info);
+  const moves = flows.filter(({ step, keys }) => step.kind === 'move-slots' && keys > 0);
+  const sources = moves.flatMap(({ source }) => (source === undefined ? [] : memoryOf(source.info)));
+  // Not every master of a cache is at its limit at every moment.
+  const isFed = sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0);
+  // A cache that gets back about what it gave away, as in a scale-in.
+  const usedBytes = memory.usedBytes + growthOf(moves);
+  const isRefilled = usedBytes <= memory.limitBytes && isFullCache({ ...memory, usedBytes });
+  return isFullCache(memory) || isRefilled || (isFed && memory.evicts);
 }
 
 /** True if the node may evict keys during the plan. */
