@@ -90,7 +90,7 @@ export class RunRecord {
     if (this.#plan?.operation === 'sync') return 'The target no longer follows the source.';
     const slots = slotsLeft(left, this.#movedBefore);
     if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
-    if (!this.#canResume(left)) return 'Stopped: all changes are made, but not all nodes may know them yet.';
+    if (!this.#canResume(left)) return 'Stopped: all changes are made, so there is nothing to resume.';
     return `Stopped: ${left.length} ${left.length === 1 ? 'step' : 'steps'} left.`;
   }
 

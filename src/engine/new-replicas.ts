@@ -1,13 +1,14 @@
 /** Waits, before the preflight is judged, for replicas that are about to be in sync, as right after `add-node`. */
-import { replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
-import { replicasOf } from '../cluster/topology.ts';
+import type { ClientPool } from '../client/pool.ts';
+import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
+import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { defaultJoinTimeoutMs } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import type { Tools } from '../runtime/options.ts';
 import { pause } from '../runtime/wait-for-nodes.ts';
-import { type Facts, isWritten, type Server, serversOf } from './preflight/facts.ts';
+import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
 const firstCopyMs = 10_000;
@@ -15,44 +16,104 @@ const firstCopyMs = 10_000;
 const connectMs = 3000;
 const lookEveryMs = 100;
 
-/** Returns true if it has waited, so that the facts are outdated. After a timeout the preflight names the cause. */
-export async function* untilReplicasSync(facts: Facts, tools: Tools): AsyncGenerator<TribEvent, boolean> {
+/** INFO replication of a master and of the replicas that the plan leaves it. */
+interface Shard {
+  readonly master: InfoFields;
+  readonly replicas: readonly InfoFields[];
+}
+
+/**
+ * Returns the topology with the links that have come up, or undefined if the facts still hold. After a timeout the
+ * preflight names what is missing.
+ */
+export async function* untilReplicasSync(
+  facts: Facts,
+  tools: Tools,
+): AsyncGenerator<TribEvent, Topology | undefined> {
+  const { topology, flows, outlook, options } = facts;
+  const { joinTimeoutMs = defaultJoinTimeoutMs } = options;
   const { pool, clock } = tools;
   const startMs = clock.monotonicMs();
+  const written = serversOf(flows.filter(isWritten)).map(({ id }) => id);
+  const linked = new Set<string>();
   let hasWaited = false;
-  for (const master of serversOf(facts.flows.filter(isWritten))) {
-    const example = `a replica of ${master.name} is not in sync yet`;
-    let { info } = master;
-    while (clock.monotonicMs() - startMs < patienceMs(master, info, facts)) {
+  for (const master of topology.nodes.filter(
+    ({ id }) => written.includes(id) || outlook.minReplicas.has(id),
+  )) {
+    const replicas = replicasOf(topology, master.id).filter(
+      ({ id, view, refusal }) => (view ?? refusal) !== undefined && outlook.roles.has(id),
+    );
+    const quota = quotaOf(master, facts);
+    if (
+      replicas.every(({ view }) => view?.masterLinkUp) &&
+      (replicas.length === 0 || quota.good >= quota.wanted)
+    )
+      continue;
+    const example = `a replica of ${nameOfNode(master)} is not in sync yet`;
+    for (;;) {
+      const [info = new Map(), ...infos] = await Promise.all(
+        [master, ...replicas].map((node) => askInfo(node, pool)),
+      );
+      const waitMs = Math.min(joinTimeoutMs, patienceMs(master, { master: info, replicas: infos }, facts));
+      if (clock.monotonicMs() - startMs >= waitMs) {
+        for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
+        break;
+      }
       if (!hasWaited) yield { type: 'note', severity: 'note', message: `Waiting: ${example}.` };
       hasWaited = true;
       yield { type: 'waiting', missing: 1, example };
       await pause(tools, lookEveryMs);
-      info = parseInfo(
-        String(await pool.at(master.address).demand(['INFO', 'replication'], { repeatable: true })),
-      );
     }
   }
-  return hasWaited;
+  if (!hasWaited && linked.size === 0) return undefined;
+  const nodes = topology.nodes.map((node) =>
+    linked.has(node.id) && node.view !== undefined
+      ? { ...node, view: { ...node.view, masterLinkUp: true } }
+      : node,
+  );
+  return { ...topology, nodes };
 }
 
-/** How long the master is worth waiting for, with this INFO. */
-function patienceMs(master: Server, info: InfoFields, { plan, topology, flows, options }: Facts): number {
-  const { joinTimeoutMs = defaultJoinTimeoutMs } = options;
-  const replicas = replicasOf(topology, master.id).filter(
-    ({ view, refusal }) => (view ?? refusal) !== undefined,
-  );
-  const [connected, syncing] = [infoNumber(info, 'connected_slaves') ?? 0, syncingReplicas(info)];
-  const { good, wanted } = replicaQuota(info, master.settings);
+/** How long the shard is worth waiting for. */
+function patienceMs(master: ClusterNode, shard: Shard, facts: Facts): number {
+  const { plan, flows, outlook } = facts;
+  const syncing = syncingReplicas(shard.master);
+  const { good, wanted } = quotaOf(master, facts, shard.master);
   if (good < wanted) {
-    if (replicas.length < wanted || isLocked(master.settings ?? new Map())) return 0;
-    return good + syncing >= wanted
-      ? joinTimeoutMs
-      : Math.min(joinTimeoutMs, connected >= wanted ? firstCopyMs : connectMs);
+    if (shard.replicas.length < wanted) return 0;
+    if (good + syncing >= wanted) return Number.POSITIVE_INFINITY;
+    return (infoNumber(shard.master, 'connected_slaves') ?? 0) >= wanted ? firstCopyMs : connectMs;
   }
-  const getsKeys = flows.some(({ target, keys }) => target === master && keys > 0);
+  const isCopying = syncing > 0 || shard.replicas.some((info) => info.get('master_sync_in_progress') === '1');
+  const inSync = shard.replicas.filter(isLinked).length;
+  // The replica that leaves may be the only one with the data.
+  const mustStay = outlook.minReplicas.get(master.id);
+  if (mustStay !== undefined && inSync < Math.min(shard.replicas.length, Math.max(1, mustStay)))
+    return isCopying ? Number.POSITIVE_INFINITY : connectMs;
+  const getsKeys = flows.some(({ target, keys }) => target.id === master.id && keys > 0);
   const wantsReplica = getsKeys && plan.operation !== 'fix' && plan.options.ignoreLaggingReplicas !== true;
-  return wantsReplica && syncing > 0 && (syncing === connected || wanted > 0)
-    ? Math.min(joinTimeoutMs, firstCopyMs)
-    : 0;
+  // If CONFIG is denied, min-replicas-to-write may be higher than it seems.
+  return wantsReplica && isCopying && (inSync === 0 || wanted > 0) ? firstCopyMs : 0;
+}
+
+/** Counts only for a master that the plan writes to. */
+function quotaOf({ id }: ClusterNode, { flows }: Facts, info?: InfoFields): ReplicaQuota {
+  const server = serversOf(flows.filter(isWritten)).find((other) => other.id === id);
+  if (server === undefined || isLocked(server.settings ?? new Map())) return { good: 0, wanted: 0 };
+  return replicaQuota(info ?? server.info, server.settings);
+}
+
+function isLinked(info: InfoFields | undefined): boolean {
+  return info?.get('master_link_status') === 'up';
+}
+
+/** Empty if the node does not answer. */
+function askInfo({ address }: ClusterNode, pool: ClientPool): Promise<InfoFields> {
+  return pool
+    .at(address)
+    .call(['INFO', 'replication'])
+    .then(
+      (reply) => parseInfo(String(reply)),
+      () => new Map(),
+    );
 }

@@ -16,7 +16,6 @@ import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { untilReplicasSync } from './new-replicas.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
-import type { Facts } from './preflight/facts.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { askWeakenings } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
@@ -46,9 +45,9 @@ export async function* runPlan(
     await refuseBesideJobs(tools, topology);
 
   const inspector = new Inspector(tools, options);
-  const complete = (): Promise<Facts> => completePlan(given, topology, inspector, tools, options);
-  const early = await complete();
-  const facts = (yield* untilReplicasSync(early, tools)) ? await complete() : early;
+  const early = await completePlan(given, topology, inspector, tools, options);
+  const synced = yield* untilReplicasSync(early, tools);
+  const facts = synced === undefined ? early : await completePlan(given, synced, inspector, tools, options);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) return tally.finished('done');

@@ -7,7 +7,7 @@
  * and the other one replicates from it. Source: Redis 7.0 cluster.c clusterGetSlaveRank, replication.c
  * replicationSetMaster.
  */
-import { countSlots, nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
+import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
 import type { Step } from './steps/kinds.ts';
@@ -55,8 +55,12 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
 function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
   const moves = steps.filter((step) => step.kind === 'move-slots');
   const given = new Map<string, number>();
-  for (const { source, slots } of moves)
-    given.set(source.id, (given.get(source.id) ?? 0) + countSlots(slots));
+  for (const { source, slots } of moves) {
+    // An earlier run of the plan may have moved some of them.
+    const owned = SlotSet.fromRanges(nodeById(topology, source.id)?.slots ?? []);
+    const left = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
+    given.set(source.id, (given.get(source.id) ?? 0) + left.length);
+  }
   return [...given]
     .filter(([id, count]) => count >= (nodeById(topology, id)?.slotCount ?? Number.POSITIVE_INFINITY))
     .filter(([id]) => !moves.some(({ target }) => target.id === id))

@@ -7,7 +7,7 @@ import { nameOfRef, type Plan } from './plan.ts';
 
 interface Role {
   readonly name: string;
-  /** True if it does not answer, so that it cannot replace its master. */
+  /** True if it does not answer or has no link to its master, so that it cannot be relied on to replace it. */
   readonly isDown?: boolean;
   slots: number;
   masterId: string | undefined;
@@ -22,7 +22,7 @@ export function rolesOf({ nodes }: Topology): Map<string, Role> {
       node.id,
       {
         name: nameOfNode(node),
-        isDown: (node.view ?? node.refusal) === undefined,
+        isDown: node.view === undefined || node.view.masterLinkUp === false,
         slots: node.slotCount,
         masterId: node.masterId,
       },

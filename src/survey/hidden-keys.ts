@@ -2,6 +2,8 @@
  * Counts the keys that Redis hides because it neither owns nor imports their slots. DBSIZE shows that they exist, but
  * only a snapshot shows their slots. Opening each slot to look would disturb moves by others. Only reads.
  */
+
+import type { Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { readSnapshot } from '../client/snapshot.ts';
@@ -11,8 +13,10 @@ import { RdbError } from '../protocol/rdb/errors.ts';
 import { RdbScanner } from '../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
+import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { hidesUnownedKeys, versionFrom } from '../protocol/text/server-replies.ts';
+import { keysToTrim } from '../protocol/text/slot-migrations.ts';
+import { keyspaceCommand } from './databases.ts';
 
 /** A node that forks may be silent for long. */
 const silenceMs = 120_000;
@@ -44,15 +48,19 @@ async function askHiddenTotal(client: NodeClient): Promise<number> {
   const counts = Array.from({ length: SLOT_COUNT }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
   const replies = await client.pipeline([['MULTI'], ['DBSIZE'], ...counts, ['EXEC']], { repeatable: true });
   const executed = replies.at(-1);
-  // If MULTI is denied, each command has its own reply.
-  const [total = 0, ...visible] = (Array.isArray(executed) ? executed : replies.slice(1, -1)).map(Number);
-  if (!Number.isNaN(total)) return visible.reduce((rest, count) => rest - count, total);
-  // Throws the reason.
-  await client.demand(['DBSIZE'], { repeatable: true });
-  throw new TribError(
-    'failed',
-    `${formatAddress(client.address)} did not count its keys: ${String(executed)}`,
-  );
+  if (Array.isArray(executed)) return Number(executed[0]) - sumOf(executed.slice(1));
+  // MULTI or DBSIZE is denied. Keys that were hidden throughout show in the totals before and after.
+  const totals = [['CLUSTER', 'INFO'], keyspaceCommand];
+  const answers = await client.demandAll([...totals, ...counts, ...totals], { repeatable: true });
+  const infos = [answers.slice(0, 2), answers.slice(-2)].map((texts) => parseInfo(texts.join('\n')));
+  // INFO also counts the keys of an atomic migration, until they have an owner or are deleted.
+  const isMigrating = (info: InfoFields): boolean =>
+    (infoNumber(info, 'cluster_slot_migration_active_tasks') ?? 0) > 0 || keysToTrim(info) !== undefined;
+  return infos.some(isMigrating) ? 0 : Math.min(...infos.map(infoKeyCount)) - sumOf(answers.slice(2, -2));
+}
+
+function sumOf(counts: readonly Reply[]): number {
+  return counts.reduce<number>((sum, count) => sum + Number(count), 0);
 }
 
 async function countInSnapshot(pool: ClientPool, { address }: ClusterNode): Promise<Map<number, number>> {

@@ -57,7 +57,9 @@ function isCache({ info }: Server, flows: readonly Flow[]): boolean {
   const isFed = sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0);
   // A cache that gets back about what it gave away, as in a scale-in.
   const usedBytes = memory.usedBytes + growthOf(moves);
-  const isRefilled = usedBytes <= memory.limitBytes && isFullCache({ ...memory, usedBytes });
+  const mayLoseAnyKey = memory.policy.startsWith('allkeys');
+  const isRefilled =
+    (mayLoseAnyKey || usedBytes <= memory.limitBytes) && isFullCache({ ...memory, usedBytes });
   return isFullCache(memory) || isRefilled || (isFed && memory.evicts);
 }
 

@@ -1,10 +1,9 @@
 /** Checks that nodes which receive keys accept writes, and notes those whose keys no replica will have. Pure. */
 
-import { syncingReplicas, writeRefusalsOf } from '../../cluster/refused-writes.ts';
+import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoNumber } from '../../protocol/text/info.ts';
 import {
   type Facts,
   type Flow,
@@ -75,13 +74,7 @@ export const replicasRule: Rule = {
     if (targets.size === 0) return undefined;
     const names = [...targets]
       .filter(({ id }) => nodeById(topology, id)?.role === 'master')
-      .filter(({ id, info }) => {
-        // A replica may have got its first copy since the survey.
-        const isOnline = (infoNumber(info, 'connected_slaves') ?? 0) > syncingReplicas(info);
-        return !replicasOf(topology, id).some(
-          ({ view }) => view !== undefined && (view.masterLinkUp || isOnline),
-        );
-      })
+      .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
       .map(({ name }) => name)
       .sort();
     if (names.length === 0) return [];

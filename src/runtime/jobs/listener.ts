@@ -42,9 +42,11 @@ export class JobListener {
   }
 
   async #listenAt(node: Address): Promise<void> {
-    if (this.#closed) return;
+    const client = this.#pool.at(node, 'jobs');
+    // MIGRATE needs the last connections of a node; the other masters announce the job too.
+    if (this.#closed || !client.allowance.take(client)) return;
     try {
-      const subscription = await Subscription.open(this.#pool.at(node, 'jobs'), {
+      const subscription = await Subscription.open(client, {
         clock: this.#clock,
         channel: jobsChannel,
         timeoutMs,

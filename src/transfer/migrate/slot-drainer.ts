@@ -208,7 +208,7 @@ export class SlotDrainer {
     if (patience.isOver()) {
       if (!(error instanceof TemporaryError)) throw error;
       const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
-      const hint = `Check whether it can reach ${formatAddress(targetForSource)}. ${state}`;
+      const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
       throw cannotSend(source.address, targetForSource, patience, error.message, hint);
     }
     this.#context.emit({ type: 'retrying', node: source.address, reason: error.message });

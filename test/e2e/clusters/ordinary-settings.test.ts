@@ -154,6 +154,18 @@ it('scales out with three commands in a row under min-replicas-to-write', async 
   expect(await infoOf(replica, 'master_port')).toBe(master.port);
 });
 
+it('removes the only replica in sync after a new one has its first copy', async () => {
+  const live = await ending(
+    startCluster(2, { engine: 'bundled', replicas: 1, spares: 1, nodeTimeoutMs: 3000 }),
+  );
+  const [master, old, added] = live.nodes as [TestNode, TestNode, TestNode];
+  await fill(master);
+  await master.call('CONFIG', 'SET', 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', 2);
+  await succeed(`add-node ${added.address} ${master.address} --replica`);
+  expect(await succeed(`del-node ${master.address} ${old.address}`)).not.toContain('no live replica');
+  expect(await added.call('DBSIZE')).toBe(100);
+});
+
 it('warns before and after del-node leaves a master below min-replicas-to-write', async () => {
   const live = await ending(startCluster(3, { engine: 'bundled', replicas: 2 }));
   await live.call(0, 'CONFIG', 'SET', 'min-replicas-to-write', 2);
