@@ -1,7 +1,8 @@
 /**
  * Kills trib after a given number of commands. Load it with --import. It counts the commands on all connections and,
  * after command CRASH_AFTER, even in the middle of a pipeline, sends SIGKILL to the process. No further bytes are
- * sent. On a normal exit, it writes the number of commands to the file CRASH_COUNT.
+ * sent. On a normal exit, it writes the number of commands to the file CRASH_COUNT. With CRASH_FROM, a regular
+ * expression, counting begins at the first write that matches it.
  */
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
@@ -9,11 +10,14 @@ import { Socket } from 'node:net';
 const limit = Number(process.env.CRASH_AFTER ?? Number.POSITIVE_INFINITY);
 const { write } = Socket.prototype;
 let count = 0;
+let awaited = process.env.CRASH_FROM === undefined ? undefined : new RegExp(process.env.CRASH_FROM);
 
 Socket.prototype.write = function (...words) {
   const [bytes] = words;
   // Standard output can also be a socket, but has no remote port.
   if (this.remotePort === undefined || !Buffer.isBuffer(bytes)) return write.apply(this, words);
+  if (awaited?.test(bytes.latin1Slice()) === false) return write.apply(this, words);
+  awaited = undefined;
   if (count >= limit) return true;
   const ends = endsOf(bytes);
   if (count + ends.length < limit) {

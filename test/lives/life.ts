@@ -1,0 +1,193 @@
+/**
+ * Takes real servers through the life of a cluster under client writes, with one trib command after the other and no
+ * pause between them. Moves are small, so that hundreds of lives can run.
+ */
+import { join } from 'node:path';
+import { messageOf } from '../../src/core/errors.ts';
+import { type Random, seededRandom } from '../../src/core/random.ts';
+import { type Ran, run, tribScript } from '../helpers/programs/run.ts';
+import { Authority } from '../helpers/servers/certificates.ts';
+import { titleOf } from '../tiers/servers.ts';
+import { Application, usedSlots } from './application.ts';
+import { type LifeNode, Nodes, type TlsFiles } from './nodes.ts';
+import { describeSettings, drawSettings, pick, serverOf } from './settings.ts';
+
+const crashHook = join(tribScript, '../../test/helpers/faults/crash-after.mjs');
+const COMMAND_TIMEOUT_MS = 120_000;
+/** The first command that moves keys, with MIGRATE or with the atomic migration of either server. */
+const firstTransfer = String.raw`\*\d\d?\s+\$7\s+(MIGRATE\s+\$9\s+127|CLUSTER\s+\S+\s+(MIGRATESLOTS\s+\S+\s+SLOTSRANGE|MIGRATION\s+\S+\s+IMPORT\s+\$\d+\s+\d))`;
+
+export interface Outcome {
+  /** Undefined if the life passed. */
+  readonly failure: string | undefined;
+  /** The server, its settings and the commands that ran. */
+  readonly log: readonly string[];
+}
+
+/** Creates the certificate that all nodes and clients share. */
+export function createCertificates(): TlsFiles & { remove(): void } {
+  const authority = new Authority();
+  return { ca: authority.cert, ...authority.sign('localhost'), remove: () => authority.remove() };
+}
+
+export async function live(seed: number, tls: TlsFiles): Promise<Outcome> {
+  const random = seededRandom(seed);
+  const settings = drawSettings(serverOf(seed), random);
+  const log = [titleOf(settings.server), ...describeSettings(settings)];
+  const nodes = new Nodes(settings, tls);
+  // The number of writes depends on timing, so they have a generator of their own.
+  const application = new Application(nodes, seededRandom(seed + 1), settings.isCache);
+  try {
+    await nodes.start();
+    log.push(`ports: ${nodes.all.map(({ port }) => port).join(' ')}`);
+    await new Life(nodes, application, random, log).run();
+    return { failure: undefined, log };
+  } catch (error) {
+    return { failure: messageOf(error), log };
+  } finally {
+    await nodes.stop();
+    await application.stop();
+  }
+}
+
+/** A line of CLUSTER NODES. */
+interface Member {
+  readonly node: LifeNode;
+  readonly masterId: string | undefined;
+  readonly ranges: readonly (readonly number[])[];
+}
+
+class Life {
+  readonly #nodes: Nodes;
+  readonly #application: Application;
+  readonly #random: Random;
+  readonly #log: string[];
+  readonly #entry: string;
+
+  constructor(nodes: Nodes, application: Application, random: Random, log: string[]) {
+    this.#nodes = nodes;
+    this.#application = application;
+    this.#random = random;
+    this.#log = log;
+    this.#entry = nodes.at(0).address;
+  }
+
+  async run(): Promise<void> {
+    const founders = this.#nodes.all.slice(0, 6);
+    await this.#trib('create', ...founders.map(({ address }) => address), '--replicas', '1', '--yes');
+    await this.#application.fill();
+    this.#application.start();
+    const target = pick(this.#random, await this.#masters());
+    await this.#trib('reshard', this.#entry, '--from', 'all', '--to', target.id, '--slots', '40', '--yes');
+    await this.#addShard();
+    await this.#failOver();
+    await this.#killAndFix();
+    await this.#removeShard();
+    await this.#trib('check', this.#entry);
+    await this.#application.stop();
+    const members = await this.#members();
+    if (members.length !== founders.length) throw new Error(`${members.length} nodes are left.`);
+    const differences = await this.#application.differences(await this.#masters());
+    if (differences.length > 0)
+      throw new Error([`${differences.length} differences:`, ...differences.slice(0, 10)].join('\n'));
+  }
+
+  async #addShard(): Promise<void> {
+    const [master, replica] = [this.#nodes.at(6), this.#nodes.at(7)];
+    await this.#trib('add-node', master.address, this.#entry);
+    const choice = pick(this.#random, [[], ['--master-id', master.id]]);
+    await this.#trib('add-node', replica.address, this.#entry, '--replica', ...choice);
+    if ((await this.#member(replica)).masterId !== master.id)
+      throw new Error('The new master has no replica.');
+    // About 100 slots.
+    await this.#trib('rebalance', this.#entry, '--use-empty-masters', '--weight', `${master.id}=0.02`);
+    if ((await this.#member(master)).ranges.length === 0) throw new Error('The new master has no slots.');
+  }
+
+  async #failOver(): Promise<void> {
+    const replicas = (await this.#members()).filter(({ masterId }) => masterId !== undefined);
+    const { node } = pick(this.#random, replicas);
+    await this.#trib('failover', this.#entry, node.id);
+    if ((await this.#member(node)).ranges.length === 0) throw new Error('The promoted replica has no slots.');
+  }
+
+  async #killAndFix(): Promise<void> {
+    const target = pick(this.#random, await this.#masters());
+    const { ranges } = await this.#member(target);
+    const foreign = usedSlots.filter(
+      (slot) => !ranges.some(([first = 0, last = first]) => slot >= first && slot <= last),
+    );
+    const start = this.#random.below(foreign.length - 20);
+    const args = [
+      'reshard',
+      this.#entry,
+      '--range',
+      foreign.slice(start, start + 20).join(),
+      '--to',
+      target.id,
+      '--yes',
+    ];
+    const crash = { CRASH_FROM: firstTransfer, CRASH_AFTER: String(1 + this.#random.below(8)) };
+    const ran = await this.#start(['--import', crashHook], args, crash);
+    if (ran.code !== null) throw failureOf(args, ran, 'before it was killed');
+    await this.#trib('fix', this.#entry, '--yes');
+  }
+
+  async #removeShard(): Promise<void> {
+    const shard = [this.#nodes.at(6), this.#nodes.at(7)];
+    const master = (await this.#masters()).find((node) => shard.includes(node));
+    if (master === undefined) throw new Error('The new shard has no master with slots.');
+    await this.#trib('drain', this.#entry, master.id, '--yes');
+    if (this.#random.below(2) === 0) shard.reverse();
+    for (const { id } of shard) await this.#trib('del-node', this.#entry, id, '--yes');
+  }
+
+  async #trib(...args: string[]): Promise<void> {
+    const ran = await this.#start([], args, {});
+    if (ran.code !== 0) throw failureOf(args, ran, 'and not with 0');
+  }
+
+  async #start(
+    nodeFlags: readonly string[],
+    args: readonly string[],
+    env: Record<string, string>,
+  ): Promise<Ran> {
+    const startMs = performance.now();
+    const ran = await run(process.execPath, [...nodeFlags, tribScript, ...args, ...this.#nodes.flags], {
+      env: { ...this.#nodes.env, ...env },
+      timeoutMs: COMMAND_TIMEOUT_MS,
+    });
+    const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+    this.#log.push(`${seconds} s: trib ${args.join(' ').replace(/\b([0-9a-f]{8})[0-9a-f]{32}\b/g, '$1')}`);
+    return ran;
+  }
+
+  /** The masters with slots. */
+  async #masters(): Promise<LifeNode[]> {
+    return (await this.#members()).filter(({ ranges }) => ranges.length > 0).map(({ node }) => node);
+  }
+
+  async #member(node: LifeNode): Promise<Member> {
+    const member = (await this.#members()).find((one) => one.node === node);
+    if (member === undefined) throw new Error(`${this.#entry} does not know ${node.address}.`);
+    return member;
+  }
+
+  /** The members that the first node knows, in the order of their start, so that a seed chooses the same again. */
+  async #members(): Promise<Member[]> {
+    const lines = (await this.#nodes.at(0).client.text('CLUSTER', 'NODES')).split('\n');
+    return this.#nodes.all.flatMap((node) => {
+      const words = lines.find((line) => line.startsWith(node.id))?.split(' ');
+      if (words === undefined) return [];
+      const ranges = words.slice(8).filter((word) => !word.startsWith('['));
+      const masterId = words[3] === '-' ? undefined : words[3];
+      return [{ node, masterId, ranges: ranges.map((range) => range.split('-').map(Number)) }];
+    });
+  }
+}
+
+function failureOf(args: readonly string[], { code, stdout, stderr }: Ran, remark: string): Error {
+  // Leave out the lists of nodes and slots.
+  const output = stdout.replace(/^(\s*[MS]: | +(slots:|replicates|\d+ additional|Moving slot)).*\n/gm, '');
+  return new Error(`trib ${args[0]} exited with ${code} ${remark}:\n${output}${stderr}`);
+}
