@@ -10,6 +10,8 @@ import { pick } from './settings.ts';
 const tags = slotTags();
 const WRITE_INTERVAL_MS = 25;
 const MAX_REDIRECTS = 5;
+const FILLER_BYTES = 20_000;
+const disconnected = new Error('the connection was closed');
 /** Errors with which a healthy cluster refuses a write during a move or a failover. The write has no effect. */
 const transient = /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN|NOREPLICAS|LOADING|MASTERDOWN|UNBLOCKED|READONLY|OOM)\b/;
 
@@ -20,10 +22,13 @@ export const usedSlots = [0, 5461, 10_923, 16_384]
   .filter((slot) => slot >= 0 && slot < 16_384);
 
 const keys = usedSlots.flatMap((slot) => [`string:{${tags[slot]}}`, `list:{${tags[slot]}}`]);
+const fillers = [0, 1, 2, 3].flatMap((round) => usedSlots.map((slot) => `filler${round}:{${tags[slot]}}`));
 
 export class Application {
   /** Writes append, so a later write cannot hide a lost one. Lists are joined. */
   readonly #acknowledged = new Map<string, string>();
+  /** Appended texts, and keys of a DEL, whose reply was lost with the connection. */
+  readonly #uncertain = new Set<string>();
   readonly #routes = new Map<string, LifeNode>();
   readonly #nodes: Nodes;
   readonly #random: Random;
@@ -39,17 +44,9 @@ export class Application {
     this.#isCache = isCache;
   }
 
-  /** Writes every key, and fills a cache beyond its memory. */
+  /** Writes every key, and fills a cache beyond its memory. Throws if the cluster refuses a write. */
   async fill(): Promise<void> {
-    if (this.#isCache) {
-      for (let round = 0; round < 4; round++)
-        for (const slot of usedSlots) await this.#append(`filler${round}:{${tags[slot]}}`, 20_000);
-    }
-    await this.writeAll();
-  }
-
-  /** Appends to every key. Throws if the cluster refuses a write. */
-  async writeAll(): Promise<void> {
+    if (this.#isCache) for (const key of fillers) await this.#append(key, FILLER_BYTES);
     for (const key of keys) {
       const refusal = await this.#append(key);
       if (refusal !== undefined) throw new Error(`The cluster refused a write to ${key}: ${refusal.message}`);
@@ -67,7 +64,7 @@ export class Application {
     await this.#writing;
   }
 
-  /** Describes what the masters have, lack or hold twice. A cache may lack keys, and the writes before an eviction. */
+  /** Compares the masters with the acknowledged writes. A cache may lack keys, and the writes before an eviction. */
   async differences(masters: readonly LifeNode[]): Promise<string[]> {
     const problems = [...this.#problems];
     const found = new Map<string, string>();
@@ -79,8 +76,11 @@ export class Application {
     }
     if (found.size === 0) problems.push('The cluster has no keys.');
     for (const key of new Set([...this.#acknowledged.keys(), ...found.keys()])) {
-      const [expected = '', value = ''] = [this.#acknowledged.get(key), found.get(key)];
-      if (this.#isCache ? expected.endsWith(value) : expected === value) continue;
+      const expected = this.#acknowledged.get(key) ?? '';
+      const value = (found.get(key) ?? '').replace(/<\d+>\.*/g, (text) =>
+        this.#uncertain.has(text) ? '' : text,
+      );
+      if (this.#isCache || this.#uncertain.has(key) ? expected.endsWith(value) : expected === value) continue;
       problems.push(`${key} is "${value.slice(-80)}", acknowledged was "${expected.slice(-80)}"`);
     }
     return problems;
@@ -90,15 +90,24 @@ export class Application {
     while (!this.#isStopped) {
       const key = pick(this.#random, keys);
       if (this.#random.below(20) > 0) await this.#append(key);
-      else if ((await this.#send('DEL', key)) === undefined) this.#acknowledged.delete(key);
+      else await this.#delete(key);
+      // A cache that gave slots away is soon full again.
+      if (this.#isCache) await this.#append(pick(this.#random, fillers), FILLER_BYTES);
       await pause(WRITE_INTERVAL_MS);
     }
+  }
+
+  async #delete(key: string): Promise<void> {
+    const refusal = await this.#send('DEL', key);
+    if (refusal === undefined) this.#acknowledged.delete(key);
+    if (refusal === disconnected) this.#uncertain.add(key);
   }
 
   async #append(key: string, length = 0): Promise<Error | undefined> {
     const text = `<${++this.#writes}>`.padEnd(length, '.');
     const refusal = await this.#send(key.startsWith('list') ? 'RPUSH' : 'APPEND', key, text);
     if (refusal === undefined) this.#acknowledged.set(key, (this.#acknowledged.get(key) ?? '') + text);
+    if (refusal === disconnected) this.#uncertain.add(text);
     return refusal;
   }
 
@@ -107,7 +116,8 @@ export class Application {
     let node = this.#routes.get(key) ?? this.#nodes.at(0);
     let prefix: string[][] = [];
     for (let redirects = 0; ; redirects++) {
-      const reply = (await node.client.pipeline([...prefix, [name, key, ...args]])).at(-1);
+      const reply = (await node.client.send([...prefix, [name, key, ...args]]))?.at(-1);
+      if (reply === undefined) return disconnected;
       if (!(reply instanceof Error)) return undefined;
       if (!transient.test(reply.message))
         throw new Error(`${name} ${key} on ${node.address}: ${reply.message}`);
@@ -129,9 +139,9 @@ async function contentsOf({ client }: LifeNode): Promise<Map<string, string>> {
   const contents = new Map<string, string>();
   let cursor = '0';
   do {
-    const [next, page] = (await client.call('SCAN', cursor, 'COUNT', 1000)) as [Buffer, Buffer[]];
+    const [[next, page]] = (await client.read([['SCAN', cursor, 'COUNT', 1000]])) as [[Buffer, Buffer[]]];
     const names = page.map(String);
-    const values = await client.pipeline(
+    const values = await client.read(
       names.map((key) => (key.startsWith('list') ? ['LRANGE', key, 0, -1] : ['GET', key])),
     );
     for (const [index, key] of names.entries()) contents.set(key, textOf(values[index] ?? ''));

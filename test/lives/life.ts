@@ -45,8 +45,7 @@ export async function live(seed: number, tls: TlsFiles): Promise<Outcome> {
   } catch (error) {
     return { failure: messageOf(error), log };
   } finally {
-    await nodes.stop();
-    await application.stop();
+    await Promise.all([application.stop(), nodes.stop()]);
   }
 }
 
@@ -78,7 +77,7 @@ class Life {
     await this.#application.fill();
     this.#application.start();
     const target = pick(this.#random, await this.#masters());
-    await this.#trib('reshard', this.#entry, '--from', 'all', '--to', target.id, '--slots', '40', '--yes');
+    await this.#trib('reshard', this.#entry, '--from', 'all', '--to', target.id, '--slots', '20', '--yes');
     await this.#addShard();
     await this.#failOver();
     await this.#killAndFix();
@@ -99,8 +98,8 @@ class Life {
     await this.#trib('add-node', replica.address, this.#entry, '--replica', ...choice);
     if ((await this.#member(replica)).masterId !== master.id)
       throw new Error('The new master has no replica.');
-    // About 100 slots.
-    await this.#trib('rebalance', this.#entry, '--use-empty-masters', '--weight', `${master.id}=0.02`);
+    // About 30 slots.
+    await this.#trib('rebalance', this.#entry, '--use-empty-masters', '--weight', `${master.id}=0.006`);
     if ((await this.#member(master)).ranges.length === 0) throw new Error('The new master has no slots.');
   }
 
@@ -175,7 +174,7 @@ class Life {
 
   /** The members that the first node knows, in the order of their start, so that a seed chooses the same again. */
   async #members(): Promise<Member[]> {
-    const lines = (await this.#nodes.at(0).client.text('CLUSTER', 'NODES')).split('\n');
+    const lines = String(await this.#nodes.at(0).client.read([['CLUSTER', 'NODES']])).split('\n');
     return this.#nodes.all.flatMap((node) => {
       const words = lines.find((line) => line.startsWith(node.id))?.split(' ');
       if (words === undefined) return [];

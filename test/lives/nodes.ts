@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { BUS_PORT_OFFSET, freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import type { CertificateFiles } from '../helpers/servers/certificates.ts';
 import { programOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -20,7 +20,38 @@ export interface LifeNode {
   readonly port: number;
   readonly address: string;
   readonly id: string;
-  readonly client: RawConnection;
+  readonly client: Client;
+}
+
+type Command = readonly (string | number)[];
+
+/** Reconnects on the next request after a failure: trib disconnects the clients of a node that it removes. */
+class Client {
+  readonly #connect: () => Promise<RawConnection>;
+  #connection: Promise<RawConnection> | undefined;
+
+  constructor(connect: () => Promise<RawConnection>) {
+    this.#connect = connect;
+  }
+
+  /** Returns undefined if the connection failed: the commands may have run or not. */
+  async send(commands: readonly Command[]): Promise<RawReply[] | undefined> {
+    this.#connection ??= this.#connect();
+    const used = this.#connection;
+    try {
+      return await (await used).pipeline(commands);
+    } catch {
+      if (this.#connection === used) this.#connection = undefined;
+      return undefined;
+    }
+  }
+
+  async read(commands: readonly Command[]): Promise<RawReply[]> {
+    const replies = (await this.send(commands)) ?? (await this.send(commands));
+    if (replies === undefined)
+      throw new Error(`The connection failed twice during ${commands[0]?.join(' ')}.`);
+    return replies;
+  }
 }
 
 /** Ports of all lives in this process: a port that was found free is not bound until its server has started. */
@@ -71,7 +102,6 @@ export class Nodes {
   }
 
   async stop(): Promise<void> {
-    for (const { client } of this.all) client.close();
     const running = this.#processes.filter((child) => child.exitCode === null && child.signalCode === null);
     await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
     for (const port of this.#ports) reserved.delete(port);
@@ -106,8 +136,9 @@ export class Nodes {
       if (child.exitCode !== null) throw new Error(`The server did not start: ${errors}${log}`);
       return log.includes('Ready to accept connections');
     }, 'the server to start');
-    const client = await this.#connect(port);
-    return { port, address: `127.0.0.1:${port}`, id: await client.text('CLUSTER', 'MYID'), client };
+    const client = new Client(() => this.#connect(port));
+    const [id] = await client.read([['CLUSTER', 'MYID']]);
+    return { port, address: `127.0.0.1:${port}`, id: String(id), client };
   }
 
   #listenLines(port: number): string[] {

@@ -2,6 +2,7 @@
  * `npm run test:lives -- [RUNS [SEED [AT_ONCE]]]`: takes RUNS clusters, from SEED on, through their lives. A seed that
  * fails is printed with its server, its settings and its commands.
  */
+import '../helpers/programs/no-extra-authorities.ts';
 import { createCertificates, live } from '../lives/life.ts';
 
 const runs = Number(process.argv[2] ?? 200);
