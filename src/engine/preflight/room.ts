@@ -1,5 +1,5 @@
 /** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
-import { isFullCache, memoryOf } from '../../cluster/memory.ts';
+import { isFullCache, isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -37,30 +37,27 @@ export function estimateMemory(facts: Facts): MemoryEstimate[] {
 /** Records which nodes of the plan are full caches or get their keys from such, unless it has that record. */
 export function withCaches(plan: Plan, { flows }: Facts): Plan {
   if (plan.cacheIds !== undefined || flows.length === 0) return plan;
-  const caches = serversOf(flows).filter(
-    (server) =>
-      server.id !== '' &&
-      isCache(
-        server,
-        flows.filter(({ target }) => target === server),
-      ),
-  );
+  const caches = serversOf(flows).filter((server) => server.id !== '' && isCache(server, flows));
   return { ...plan, cacheIds: caches.map(({ id }) => id) };
 }
 
-/** `flows`: those that the server receives. */
-function isCache({ info }: Server, flows: readonly Flow[]): boolean {
-  const memory = memoryOf(info);
+function isCache(server: Server, flows: readonly Flow[]): boolean {
+  const memory = memoryOf(server.info);
+  if (isFullCache(memory)) return true;
   const moves = flows.filter(({ step, keys }) => step.kind === 'move-slots' && keys > 0);
-  const sources = moves.flatMap(({ source }) => (source === undefined ? [] : memoryOf(source.info)));
+  const own = moves.filter(({ target }) => target === server);
+  if (own.length === 0 || !memory.evicts) return false;
   // Not every master of a cache is at its limit at every moment.
-  const isFed = sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0);
-  // A cache that gets back about what it gave away, as in a scale-in.
-  const usedBytes = memory.usedBytes + growthOf(moves);
-  const mayLoseAnyKey = memory.policy.startsWith('allkeys');
-  const isRefilled =
-    (mayLoseAnyKey || usedBytes <= memory.limitBytes) && isFullCache({ ...memory, usedBytes });
-  return isFullCache(memory) || isRefilled || (isFed && memory.evicts);
+  const sources = own.flatMap(({ source }) => (source === undefined ? [] : memoryOf(source.info)));
+  if (sources.some(isFullCache) && sources.every(({ evictedKeys }) => evictedKeys > 0)) return true;
+  // A cache that fills up again, as in a scale-in. A promoted replica has no evictions of its own to show.
+  const isAlike = ({ policy, limitBytes, evictedKeys }: Memory): boolean =>
+    evictedKeys > 0 && policy === memory.policy && limitBytes === memory.limitBytes;
+  return (
+    memory.policy.startsWith('allkeys') &&
+    serversOf(moves).some(({ info }) => isAlike(memoryOf(info))) &&
+    isNearLimit({ ...memory, usedBytes: memory.usedBytes + growthOf(own) })
+  );
 }
 
 /** True if the node may evict keys during the plan. */
