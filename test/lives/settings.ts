@@ -92,12 +92,12 @@ const table: readonly Row[] = [
   ['appendonly', ['yes']],
   ['appendfsync', ['always', 'no']],
   ['save', ['5 1']],
-  // Each node reserves 2 for each other node's bus links.
+  // The bus links count too: 14 of these in a cluster of 8.
   ['maxclients', ['32', '48']],
   ['maxmemory', ['64mb']],
 ];
 
-/** Most deployments that set these have them, so they are drawn more often. */
+/** Frequent in deployments, so drawn more often. */
 const common = [
   'cluster-node-timeout',
   'cluster-require-full-coverage',
