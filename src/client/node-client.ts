@@ -183,7 +183,8 @@ export class NodeClient {
 
   async #send(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
     const lender = this.#lender;
-    if (lender === undefined || this.allowance.take(this)) {
+    // An open connection may have a state, such as WATCH.
+    if (lender === undefined || this.#connection?.closed === false || this.allowance.take(this)) {
       try {
         return await (await this.connect(timeoutMs)).send(commands, timeoutMs);
       } catch (error) {

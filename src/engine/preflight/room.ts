@@ -1,5 +1,5 @@
 /** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
-import { isFullCache, isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
+import { isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -53,11 +53,7 @@ function isCache(server: Server, flows: readonly Flow[]): boolean {
   // A cache that fills up again, as in a scale-in. A promoted replica has no evictions of its own to show.
   const isAlike = ({ policy, limitBytes, evictedKeys }: Memory): boolean =>
     evictedKeys > 0 && policy === memory.policy && limitBytes === memory.limitBytes;
-  return (
-    memory.policy.startsWith('allkeys') &&
-    serversOf(moves).some(({ info }) => isAlike(memoryOf(info))) &&
-    isNearLimit({ ...memory, usedBytes: memory.usedBytes + growthOf(own) })
-  );
+  return memory.policy.startsWith('allkeys') && serversOf(moves).some(({ info }) => isAlike(memoryOf(info)));
 }
 
 /** True if the node may evict keys during the plan. */
