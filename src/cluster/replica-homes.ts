@@ -1,6 +1,6 @@
 /**
- * Picks a master for a replica that needs one: the one with the fewest replicas, preferably on another host. Pure.
- * Source: redis-cli.c clusterManagerNodeWithLeastReplicas, which may pick a master that is leaving.
+ * Picks a master for a replica that needs one: the one with the fewest replicas that answer, preferably on another host.
+ * Pure. Source: redis-cli.c clusterManagerNodeWithLeastReplicas, which may pick a master that is leaving.
  */
 import { type ClusterNode, mastersOf, replicasOf, type Topology } from './topology.ts';
 
@@ -28,7 +28,9 @@ export function homeFor(
   );
   const serving = able.filter(({ slotCount }) => slotCount > 0);
   const replicaCount = ({ id }: ClusterNode): number =>
-    replicasOf(topology, id).filter((replica) => !except.has(replica.id)).length + (promised?.get(id) ?? 0);
+    replicasOf(topology, id).filter(
+      ({ id, view, refusal }) => !except.has(id) && (view ?? refusal) !== undefined,
+    ).length + (promised?.get(id) ?? 0);
   let best: ClusterNode | undefined;
   for (const node of serving.length > 0 && !mayBeEmpty ? serving : able) {
     if (best === undefined || isBetter(node, best)) best = node;

@@ -57,6 +57,10 @@ export async function* untilReplicasSync(
       const waitMs = Math.min(joinTimeoutMs, patienceMs(master, { master: info, replicas: infos }, facts));
       if (clock.monotonicMs() - startMs >= waitMs) {
         for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
+        if (waitMs > 0) {
+          const message = `A replica of ${nameOfNode(master)} did not get in sync. To find the cause: trib check ${nameOfNode(master)}`;
+          yield { type: 'note', severity: 'warning', message };
+        }
         break;
       }
       if (!hasWaited) yield { type: 'note', severity: 'note', message: `Waiting: ${example}.` };

@@ -1,4 +1,4 @@
-/** Queries settings of a server that are no secrets. */
+/** Queries settings of a server. The caller must not keep or show those that are secrets. */
 import { ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 

@@ -72,6 +72,11 @@ describe('a new replica', () => {
     expect(masterIn(withEmptyMaster)).toBe(idOf(7));
   });
 
+  it('goes to the master whose replica is down', () => {
+    const views = [1, 2, 3, 4, 5].map((number) => viewOf(number, threeAndThree));
+    expect(masterIn(topologyOf(views))).toBe(idOf(3));
+  });
+
   it('goes to a master with slots first', () => {
     expect(masterIn(clusterOf([{ number: 7 }, ...threeAndThree.slice(0, 5)]))).toBe(idOf(3));
   });

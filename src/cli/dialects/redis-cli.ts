@@ -121,7 +121,9 @@ class Reader {
   #unexpected(word: string): TribError {
     if (word.startsWith('-')) {
       const name = word.replace(/=.*$/s, '');
-      return new TribError('usage', `Unrecognized option or bad number of args for: '${name}'`, { hint });
+      return new TribError('usage', `Unrecognized option or bad number of args for: '${name}'`, {
+        hint: `${hint}\nFor trib's own flags, such as --drain, use the command without --cluster.`,
+      });
     }
     return new TribError(
       'usage',

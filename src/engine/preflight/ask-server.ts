@@ -15,9 +15,10 @@ import type { Server } from './facts.ts';
 /** Throws a TribError if the server does not answer. */
 export async function askServer(client: NodeClient, id: string): Promise<Server> {
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
-  const [[text, stats, users, functions], settings] = await Promise.all([
+  const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
     askSettings(client, [...writeSettings, ...requestLimitSettings, allowMigration]),
+    askSettings(client, ['requirepass', 'masterauth']),
   ]);
   const info = parseInfo(`${text}\n${stats}`);
   const { major } = versionOf(info);
@@ -29,6 +30,8 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
     info,
     modules: infoModules(String(text)),
     settings,
+    hasPassword: Boolean(secrets?.get('requirepass')),
+    lacksMasterauth: secrets?.get('masterauth') === '',
     users: Array.isArray(users) ? parseUsers(users.map(String)) : major < 6 ? new Map() : undefined,
     libraries: librariesOf(functions, major),
   };

@@ -39,6 +39,9 @@ export interface Server {
   readonly modules: readonly string[];
   /** Undefined if CONFIG is denied. */
   readonly settings: ReadonlyMap<string, string> | undefined;
+  /** Both are false if CONFIG is denied. */
+  readonly hasPassword: boolean;
+  readonly lacksMasterauth: boolean;
   /** Undefined if ACL LIST is denied. */
   readonly users: Users | undefined;
   /** The code of each function library by name. */

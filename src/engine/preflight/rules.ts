@@ -12,7 +12,7 @@ import { readableRule } from './readable.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
-import { replicasRule, writesRule } from './serving.ts';
+import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
@@ -24,6 +24,7 @@ const rules: readonly Rule[] = [
   functionsRule,
   usersRule,
   replicasRule,
+  masterauthRule,
   resilienceRule,
   connectionsRule,
 ];

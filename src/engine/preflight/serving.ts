@@ -82,3 +82,21 @@ export const replicasRule: Rule = {
     return [{ outcome: 'note', message }];
   },
 };
+
+export const masterauthRule: Rule = {
+  name: 'masterauth',
+  holds: 'New replicas have a password for their masters.',
+  judge({ flows }) {
+    const objections = flows
+      .filter(({ way }) => way === 'replicate' || way === 'take-over')
+      .filter(({ source, target }) => source?.hasPassword === true && target.lacksMasterauth)
+      .map(
+        ({ source, target }): Objection => ({
+          outcome: 'warning',
+          message: `${target.name} cannot copy the data of ${source?.name}, which requires a password.`,
+          remedy: `Set masterauth on ${target.name}.`,
+        }),
+      );
+    return objections.length === 0 ? undefined : objections;
+  },
+};

@@ -154,6 +154,14 @@ it('scales out with three commands in a row under min-replicas-to-write', async 
   expect(await infoOf(replica, 'master_port')).toBe(master.port);
 });
 
+it('warns of a new replica without masterauth', async () => {
+  const live = await ending(startCluster(1, { engine: 'bundled', spares: 1, password: 'secret' }));
+  const [master, added] = live.nodes as [TestNode, TestNode];
+  await added.call('CONFIG', 'SET', 'masterauth', '');
+  const said = await succeed(`add-node ${added.address} ${master.address} --replica -a secret`);
+  expect(said).toContain(`Set masterauth on ${added.address}.`);
+});
+
 it('removes the only replica in sync after a new one has its first copy', async () => {
   const live = await ending(
     startCluster(2, { engine: 'bundled', replicas: 1, spares: 1, nodeTimeoutMs: 3000 }),
