@@ -55,7 +55,9 @@ describeOn(allEngines, (engine) => {
       const ran = await runToEnd(scene.begin());
       expect(await clients.stop()).toEqual([]);
       expect(ran.code, ran.text).toBe(0);
-      expect(ran.text).not.toMatch(/warning|unknown/);
+      // A drain and a rebalance empty the source, and trib rightly says what that does to the cluster.
+      const others = ran.text.replaceAll(/^warning: .*(?:will become a replica|will have slots).*/gm, '');
+      expect(others).not.toMatch(/warning|unknown/);
       expect(await scene.lostKeys()).toEqual([]);
     });
   }
