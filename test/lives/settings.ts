@@ -18,7 +18,7 @@ const redisSince = (first: (typeof redis)[number]): RealServer[] => redis.slice(
 const since7 = [...redisSince('redis-server'), ...valkey];
 
 /** Six nodes form the cluster, and two join it as a new shard. */
-export const NODE_COUNT = 8;
+const NODE_COUNT = 8;
 export const PASSWORD = 'life-secret';
 /** The user of the test's own connections where nodes have ACL users. */
 export const APP_USER = 'app';
