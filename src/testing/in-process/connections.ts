@@ -8,9 +8,11 @@ import type { Clock, Timer } from '../../core/clock.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import type { Wire } from '../../node/clients/connections/wire.ts';
 
-/** Ports of the nodes of one cluster, both those that they listen on and those that they connect from. */
+/** The ports on which the nodes of one cluster listen, and the connections that they have opened. */
 export class PortBook<Node> {
   readonly #nodes = new Map<number, Node>();
+  /** By both ports: the system gives one local port to several connections if their destinations differ. */
+  readonly #callers = new Map<string, Node>();
 
   add(port: number, node: Node): void {
     this.#nodes.set(port, node);
@@ -20,8 +22,20 @@ export class PortBook<Node> {
     this.#nodes.delete(port);
   }
 
-  nodeAt(port: number | undefined): Node | undefined {
-    return port === undefined ? undefined : this.#nodes.get(port);
+  nodeAt(port: number): Node | undefined {
+    return this.#nodes.get(port);
+  }
+
+  /** The result removes the entry. */
+  addConnection(fromPort: number, toPort: number, caller: Node): () => void {
+    const name = `${fromPort} ${toPort}`;
+    this.#callers.set(name, caller);
+    return () => this.#callers.delete(name);
+  }
+
+  /** Undefined if the connection is that of a client. */
+  callerOf(fromPort: number | undefined, toPort: number | undefined): Node | undefined {
+    return this.#callers.get(`${fromPort} ${toPort}`);
   }
 }
 
@@ -72,17 +86,16 @@ export class Connections<Node> implements Wire {
     // Register the port before the other end accepts the connection, so that it can identify this node.
     socket.prependOnceListener('connect', () => {
       const { localPort } = socket;
-      if (localPort === undefined) return;
-      this.#book.add(localPort, this.#node);
-      socket.once('close', () => this.#book.delete(localPort));
+      if (localPort !== undefined)
+        socket.once('close', this.#book.addConnection(localPort, port, this.#node));
     });
     this.#control(socket, () => peer);
     return socket;
   }
 
   accepted(socket: Socket): void {
-    const { remotePort } = socket;
-    const peer = (): Node | undefined => this.#book.nodeAt(remotePort);
+    const { remotePort, localPort } = socket;
+    const peer = (): Node | undefined => this.#book.callerOf(remotePort, localPort);
     this.#control(socket, peer);
     // A node registers its port when its end is open, so wait for that before treating the peer as a client.
     if (this.refusesClients) nextTurn(() => peer() === undefined && socket.destroy());

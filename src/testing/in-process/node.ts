@@ -81,7 +81,7 @@ export class InProcessNode extends TestNode {
     );
     this.#interceptor = new Interceptor(
       (command) => options.report({ node: this, type: 'command', ...command }),
-      (port) => options.ports.nodeAt(port) !== undefined,
+      (port) => options.ports.callerOf(port, options.port) !== undefined,
     );
     this.#rdbFile = `trib-testing-${process.pid}-${options.port}.rdb`;
   }
