@@ -16,6 +16,7 @@ export interface ChangeFlags {
   readonly 'allow-eviction'?: boolean | undefined;
   readonly 'ignore-lagging-replicas'?: boolean | undefined;
   readonly 'replica-timeout'?: number | undefined;
+  readonly 'max-load'?: number | undefined;
   readonly 'allow-data-loss'?: boolean | undefined;
   /** Seconds. */
   readonly 'wait-for-nodes'?: number | undefined;
@@ -72,6 +73,7 @@ export async function runChange(
           allowEviction: flags['allow-eviction'],
           ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
           replicaTimeoutMs: flags['replica-timeout'],
+          maxLoadPercent: flags['max-load'],
           allowDataLoss: flags['allow-data-loss'],
           dryRun: flags['dry-run'],
           waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),

@@ -2,6 +2,7 @@
 import { boolean, custom, string } from '@oclif/core/flags';
 import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
+import { defaultMaxLoadPercent } from '../plan/plan.ts';
 
 /** A whole number within bounds. Throws a TribError ("usage"). */
 export const wholeNumber = custom<number, { min: number; max: number }>({
@@ -22,6 +23,16 @@ export const decimalNumber = custom<number, { min: number; max: number }>({
       throw new TribError('usage', `--${name} takes a number from ${min} to ${max}, not "${input}".`);
     }
     return value;
+  },
+});
+
+/** A share from 1 to 100, with or without a percent sign. Throws a TribError ("usage"). */
+export const percent = custom<number>({
+  helpValue: 'PERCENT',
+  parse: async (input, _, { name }) => {
+    const value = Number(/^\s*(\d+)\s*%?\s*$/.exec(input)?.[1]);
+    if (value >= 1 && value <= 100) return value;
+    throw new TribError('usage', `--${name} takes a whole percentage from 1 to 100, not "${input}".`);
   },
 });
 
@@ -87,8 +98,16 @@ export const evictionFlags = {
   }),
 };
 
+/** For commands that read or write many keys. */
+export const loadFlags = {
+  'max-load': percent({
+    summary: `Largest share of a busy master's time that trib takes; ${defaultMaxLoadPercent} by default, 100 for no limit.`,
+  }),
+};
+
 /** For commands that write keys to masters; change.ts reads them. */
 export const guardFlags = {
+  ...loadFlags,
   ...evictionFlags,
   'replica-timeout': milliseconds({
     summary: 'Stop if the replicas of a target stay behind for this long; 30000 by default.',

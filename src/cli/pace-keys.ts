@@ -27,6 +27,7 @@ const longestPauseMs = 10_000;
 /** Short moves end before the hint appears. */
 const hintAfterMs = 3000;
 const hint = 'Keys: p pauses or continues, +/- change the rate';
+const withoutMigrate: ReadonlySet<string> = new Set(['sync-keys', 'restore-files']);
 
 export class PaceKeys {
   readonly #pace: Pace;
@@ -49,7 +50,7 @@ export class PaceKeys {
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
     if (event.type === 'step-started' && pacedSteps.has(event.step.kind))
-      this.#start(event.step.kind === 'sync-keys' ? `${hint}.` : `${hint}, </> the maximum pause.`);
+      this.#start(withoutMigrate.has(event.step.kind) ? `${hint}.` : `${hint}, </> the maximum pause.`);
     if (event.type === 'keys-moved' || event.type === 'keys-written') this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;
     if (event.type === 'finished') this.stop();

@@ -6,6 +6,7 @@
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
 import type { Plan } from '../plan/plan.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import type { OperationOptions } from '../runtime/options.ts';
 import { Pace } from '../runtime/pace.ts';
@@ -86,6 +87,7 @@ export async function play(
           },
         }),
   };
+  let hasGivenWay = false;
   let howToGoOn: readonly string[] = [];
   try {
     for await (const event of begin(options)) {
@@ -102,6 +104,10 @@ export async function play(
         for (const each of preflightNotes(event, dryRun)) view.show(each);
       } else if (event.type === 'accounted' && session.mode === 'human') {
         for (const each of accountNotes(event)) view.show(each);
+      } else if (event.type === 'giving-way' && session.mode === 'human') {
+        if (!hasGivenWay && event.nodes.length > 0) note('note', givingWay(event));
+        hasGivenWay ||= event.nodes.length > 0;
+        view.show(event);
       } else view.show(event);
     }
     view.pause();
@@ -118,6 +124,10 @@ export async function play(
     keys?.stop();
     interrupts.close();
   }
+}
+
+function givingWay({ nodes, maxLoadPercent }: TribEvent & { type: 'giving-way' }): string {
+  return `Giving way to the clients of ${nodes.map(formatAddress).join(', ')}: trib takes at most ${maxLoadPercent}% of a busy master's time (--max-load).`;
 }
 
 function cannotKeep(dir: string | undefined, reason: string): string {

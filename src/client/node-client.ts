@@ -26,6 +26,7 @@ import {
   withoutSecrets,
 } from './command.ts';
 import { Connection } from './connection.ts';
+import { Occupancy } from './occupancy.ts';
 import type { TlsSettings } from './tls.ts';
 
 export interface ClientOptions {
@@ -73,8 +74,9 @@ export class NoSuchDatabase extends TribError {
 
 export class NodeClient {
   readonly address: Address;
-  /** Shared by all clients that derive from the same first one. */
+  /** These two are shared by all clients that derive from the same first one. */
   readonly allowance: Allowance;
+  readonly occupancy: Occupancy;
   readonly #first: NodeClient;
   readonly #options: ClientOptions;
   readonly #clock: Clock;
@@ -91,6 +93,7 @@ export class NodeClient {
   constructor(address: Address, options: ClientOptions, clock: Clock, first?: NodeClient) {
     this.address = address;
     this.allowance = first?.allowance ?? new Allowance();
+    this.occupancy = first?.occupancy ?? new Occupancy();
     this.#first = first ?? this;
     this.#options = options;
     this.#clock = clock;
@@ -117,6 +120,11 @@ export class NodeClient {
   /** Returns a client of the same node with its own connection, for commands that block their connection. */
   lane(index: number): NodeClient {
     return index === 0 ? this : this.#sibling(`lane ${index}`, this.#options);
+  }
+
+  /** Returns a client of the same node with its own connection, which lasts as long as the first client. */
+  beside(purpose: string): NodeClient {
+    return this.#first.#sibling(purpose, this.#first.#options);
   }
 
   #sibling(purpose: string, options: ClientOptions): NodeClient {
@@ -186,7 +194,7 @@ export class NodeClient {
     // An open connection may have a state, such as WATCH.
     if (lender === undefined || this.#connection?.closed === false || this.allowance.take(this)) {
       try {
-        return await (await this.connect(timeoutMs)).send(commands, timeoutMs);
+        return await this.#measure(await this.connect(timeoutMs), commands, timeoutMs);
       } catch (error) {
         if (lender === undefined || !(error instanceof ConnectionLost && isMaxClients(error.message)))
           throw error;
@@ -197,7 +205,19 @@ export class NodeClient {
     const sharedTimeoutMs = Math.max(timeoutMs, lender.#options.replyTimeoutMs);
     const connection = await lender.connect(timeoutMs);
     this.#hasConnected = true;
-    return connection.send(commands, sharedTimeoutMs);
+    return this.#measure(connection, commands, sharedTimeoutMs);
+  }
+
+  async #measure(
+    connection: Connection,
+    commands: readonly Command[] | EncodedCommands,
+    timeoutMs: number,
+  ): Promise<Reply[]> {
+    if (commands.length === 0) return connection.send(commands, timeoutMs);
+    const sentMs = this.#clock.monotonicMs();
+    const replies = await connection.send(commands, timeoutMs);
+    this.occupancy.add(sentMs, this.#clock.monotonicMs());
+    return replies;
   }
 
   /** The client whose connection can carry the requests of this one. */

@@ -16,13 +16,14 @@ export async function completePlan(
   topology: Topology,
   inspector: Inspector,
   tools: Tools,
-  { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs }: SafetyOptions,
+  { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, maxLoadPercent }: SafetyOptions,
 ): Promise<Facts> {
   const options = {
     ...given.options,
     ...(allowEviction === true && { allowEviction }),
     ...(ignoreLaggingReplicas === true && { ignoreLaggingReplicas }),
     ...(replicaTimeoutMs !== undefined && { replicaTimeoutMs }),
+    ...(maxLoadPercent !== undefined && { maxLoadPercent }),
   };
   // A resumed plan copies the libraries that are missing now.
   const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');

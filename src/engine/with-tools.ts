@@ -1,5 +1,6 @@
 /** Runs an operation with its own connections, and ends it properly however its caller stops. */
 import type { Topology } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { Job } from '../runtime/jobs/job.ts';
@@ -17,6 +18,7 @@ export async function* withTools(
   options: OperationOptions,
   operation: (tools: Tools) => AsyncGenerator<TribEvent, void>,
 ): AsyncGenerator<TribEvent, void> {
+  refuseWrongLoad(options);
   const left = new AbortController();
   const tools = openTools(options, left.signal);
   const { job, pool, pace } = tools;
@@ -43,6 +45,11 @@ export async function* withTools(
       pool.close();
     }
   }
+}
+
+function refuseWrongLoad({ maxLoadPercent: percent = 100 }: OperationOptions): void {
+  if (!Number.isInteger(percent) || percent < 1 || percent > 100)
+    throw new TribError('usage', `maxLoadPercent takes a whole number from 1 to 100, not ${percent}.`);
 }
 
 function openTools(options: OperationOptions, left: AbortSignal): Tools {

@@ -35,6 +35,7 @@ export function planSchema(): v.GenericSchema<unknown, Plan> {
     allowEviction: v.exactOptional(flag),
     ignoreLaggingReplicas: v.exactOptional(flag),
     replicaTimeoutMs: v.exactOptional(integer()),
+    maxLoadPercent: v.exactOptional(integer(1, 100)),
   } satisfies Entries<MoveOptions>);
   const common = {
     version: v.literal(PLAN_VERSION),

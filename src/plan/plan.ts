@@ -31,9 +31,12 @@ export interface SafetyOptions {
   readonly ignoreLaggingReplicas?: boolean | undefined;
   /** How long these replicas may stay behind before the operation stops. */
   readonly replicaTimeoutMs?: number | undefined;
+  /** The largest share of a busy master's time that trib takes, from 1 to 100. */
+  readonly maxLoadPercent?: number | undefined;
 }
 
 export const defaultReplicaTimeoutMs = 30_000;
+export const defaultMaxLoadPercent = 20;
 
 /** Options for moving keys. */
 export interface MoveOptions extends SafetyOptions {

@@ -60,11 +60,6 @@ export interface Failovers {
 
 export const defaultJoinTimeoutMs = 60_000;
 
-/** Longest time for which one MIGRATE may block the clients of its source at present. */
-export function allowedPauseMs({ pace, moveOptions }: Pick<StepContext, 'pace' | 'moveOptions'>): number {
-  return pace?.maxPauseMs ?? moveOptions.maxPauseMs;
-}
-
 const firstPauseMs = 10;
 const longestPauseMs = 100;
 

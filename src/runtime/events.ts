@@ -90,7 +90,10 @@ export type TribEvent =
       readonly paused: boolean;
       readonly keysPerSecond: number | null;
       readonly maxPauseMs: number | null;
+      readonly maxLoadPercent: number;
     }
+  /** The masters on which trib now leaves time to other clients; none if it runs at full speed again. */
+  | { readonly type: 'giving-way'; readonly nodes: readonly Address[]; readonly maxLoadPercent: number }
   /** The operator interrupted the operation. Work in progress was finished; `left` remains. */
   | {
       readonly type: 'interrupted';

@@ -1,9 +1,11 @@
 /**
- * Limits the speed of all moves of an operation together: keys per second, longest pause of a source, and pausing.
- * The limits can change while moves run.
+ * Limits the speed of all moves of an operation together: keys per second, longest pause of a source, share of a busy
+ * master's time, and pausing. The limits can change while moves run.
  */
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Timer } from '../core/clock.ts';
-import { defaultMoveOptions, type MoveOptions } from '../plan/plan.ts';
+import { defaultMaxLoadPercent, defaultMoveOptions, type MoveOptions } from '../plan/plan.ts';
+import { Throttle } from './throttle/throttle.ts';
 
 /** Keys pass in small portions, so that they move evenly. */
 const portionMs = 100;
@@ -13,9 +15,12 @@ export interface PaceLimits {
   /** null: no limit. */
   readonly keysPerSecond: number | null;
   readonly maxPauseMs: number;
+  readonly maxLoadPercent: number;
 }
 
 export class Pace {
+  /** Applies `maxLoadPercent`. */
+  readonly throttle: Throttle;
   readonly #clock: Clock;
   #limits: PaceLimits;
   #started = false;
@@ -29,14 +34,21 @@ export class Pace {
   constructor(keysPerSecond: number | undefined, clock: Clock) {
     this.#clock = clock;
     const { maxPauseMs } = defaultMoveOptions;
-    this.#limits = { paused: false, keysPerSecond: keysPerSecond ?? null, maxPauseMs };
+    this.#limits = {
+      paused: false,
+      keysPerSecond: keysPerSecond ?? null,
+      maxPauseMs,
+      maxLoadPercent: defaultMaxLoadPercent,
+    };
+    this.throttle = new Throttle(clock, () => this.#limits.maxLoadPercent / 100);
   }
 
   /** Sets the limits of the first plan. Later plans of the same operation keep the limits that the operator set. */
-  start({ keysPerSecond, maxPauseMs }: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs'>): void {
+  start(options: Pick<MoveOptions, 'keysPerSecond' | 'maxPauseMs' | 'maxLoadPercent'>): void {
     if (this.#started) return;
+    const { keysPerSecond = null, maxPauseMs, maxLoadPercent = defaultMaxLoadPercent } = options;
     this.#started = true;
-    this.#limits = { ...this.#limits, keysPerSecond: keysPerSecond ?? null, maxPauseMs };
+    this.#limits = { ...this.#limits, keysPerSecond, maxPauseMs, maxLoadPercent };
   }
 
   get limits(): PaceLimits {
@@ -59,15 +71,9 @@ export class Pace {
   change(change: Partial<PaceLimits>): void {
     const before = this.#limits;
     this.#limits = { ...before, ...change };
-    const { paused, keysPerSecond, maxPauseMs } = this.#limits;
-    if (
-      paused === before.paused &&
-      keysPerSecond === before.keysPerSecond &&
-      maxPauseMs === before.maxPauseMs
-    )
-      return;
+    if (isDeepStrictEqual(this.#limits, before)) return;
     // Keys sent at the old rate must not delay those at the new one.
-    if (keysPerSecond !== before.keysPerSecond) this.#paidMs = Number.NEGATIVE_INFINITY;
+    if (this.#limits.keysPerSecond !== before.keysPerSecond) this.#paidMs = Number.NEGATIVE_INFINITY;
     const waiting = this.#waiting;
     this.#waiting = new Set();
     for (const wake of waiting) wake();

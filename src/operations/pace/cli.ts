@@ -13,6 +13,7 @@ import { paceText } from './text.ts';
 export interface PaceFlags {
   readonly rate?: number | undefined;
   readonly 'max-pause'?: number | undefined;
+  readonly 'max-load'?: number | undefined;
   readonly pause: boolean;
   readonly continue: boolean;
 }
@@ -44,20 +45,25 @@ export async function runPace(
 function changeOf(flags: PaceFlags): PaceChange | undefined {
   const { rate, pause } = flags;
   const maxPauseMs = flags['max-pause'];
+  const maxLoadPercent = flags['max-load'];
   const change: PaceChange = {
     ...(pause || flags.continue ? { paused: !flags.continue } : {}),
     ...(rate === undefined ? {} : { keysPerSecond: rate === 0 ? null : rate }),
     ...(maxPauseMs === undefined ? {} : { maxPauseMs }),
+    ...(maxLoadPercent === undefined ? {} : { maxLoadPercent }),
   };
   return Object.keys(change).length === 0 ? undefined : change;
 }
 
 function linesOf(job: PacedJob): string[] {
-  const { keys, keysPerSecond, limits, notes } = job;
+  const { keys, keysPerSecond, limits, givesWayOn, notes } = job;
   const total = keys.total === null ? '' : ` of ${keys.total}`;
   return [
     `${describeJob(job, Date.now())}\n`,
     `  ${keys.done}${total} keys moved, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
+    ...(givesWayOn.length === 0
+      ? []
+      : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
     ...notes.map((note) => `  ${note}\n`),
   ];
 }

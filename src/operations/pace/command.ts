@@ -1,7 +1,7 @@
 /** `trib pace`: shows the jobs that run on a cluster and changes their pace. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { milliseconds, wholeNumber } from '../../cli/flags.ts';
+import { milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
 import { longestPauseMs, maxKeysPerSecond } from '../../runtime/jobs/messages.ts';
 
 export class Pace extends TribCommand {
@@ -13,6 +13,7 @@ export class Pace extends TribCommand {
   static override examples = [
     '<%= config.bin %> pace 127.0.0.1:7000',
     '<%= config.bin %> pace 127.0.0.1:7000 --rate 2000 --max-pause 2',
+    '<%= config.bin %> pace 127.0.0.1:7000 --max-load 50',
     '<%= config.bin %> pace 127.0.0.1:7000 --pause',
     '<%= config.bin %> pace 127.0.0.1:7000 --continue --rate 0',
   ];
@@ -29,6 +30,7 @@ export class Pace extends TribCommand {
       min: 1,
       max: longestPauseMs,
     }),
+    'max-load': percent({ summary: "Largest share of a busy master's time that trib takes; 100: no limit." }),
     pause: boolean({ summary: 'Pause the moves until --continue.', exclusive: ['continue'] }),
     continue: boolean({ summary: 'Continue after --pause.' }),
   };

@@ -16,13 +16,20 @@ export interface PacedJob extends RunningJob {
   readonly notes: readonly string[];
 }
 
+const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use --rate to slow it down.';
+
 /** The jobs after the change, oldest first. Throws a TribError if no seed answers. */
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
   const pool = openPool(options);
   try {
     const masters = answeringMasters(await survey(pool, seeds)).map(({ address }) => address);
     const answers = await askJobs(pool, masters, pool.clock, change);
-    return answers.map(({ job, notes }) => ({ ...job, notes }));
+    const ignoresLoad = ({ limits }: RunningJob): boolean =>
+      change?.maxLoadPercent !== undefined && limits.maxLoadPercent === null;
+    return answers.map(({ job, notes }) => ({
+      ...job,
+      notes: ignoresLoad(job) ? [...notes, noLoadLimit] : notes,
+    }));
   } finally {
     pool.close();
   }

@@ -1,11 +1,18 @@
 /** Describes the pace limits of a job. */
 import type { RunningJob } from '../../runtime/jobs/running-jobs.ts';
 
-/** "Paused; at most 2000 keys a second, pauses up to 5 ms" */
-export function paceText({ paused, keysPerSecond, maxPauseMs }: RunningJob['limits']): string {
+/** "Paused; at most 2000 keys a second, pauses up to 5 ms, at most 20% of a busy master's time" */
+export function paceText({
+  paused,
+  keysPerSecond,
+  maxPauseMs,
+  maxLoadPercent,
+}: RunningJob['limits']): string {
   const rate =
     keysPerSecond === null ? 'No limit on keys a second' : `At most ${keysPerSecond} keys a second`;
   const pauses = maxPauseMs === null ? '' : `, pauses up to ${maxPauseMs} ms`;
-  const limits = `${rate}${pauses}`;
+  const isLimited = maxLoadPercent !== null && maxLoadPercent < 100;
+  const load = isLimited ? `, at most ${maxLoadPercent}% of a busy master's time` : '';
+  const limits = `${rate}${pauses}${load}`;
   return paused ? `Paused; ${limits.charAt(0).toLowerCase()}${limits.slice(1)}` : limits;
 }

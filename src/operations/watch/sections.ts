@@ -101,13 +101,14 @@ export function moveLines(state: WatchState, { signOf }: MapSigns, width: number
   ];
 }
 
-function progressOfJob({ slots, keys, keysPerSecond, limits, host, pid }: RunningJob): string {
+function progressOfJob({ slots, keys, keysPerSecond, limits, givesWayOn, host, pid }: RunningJob): string {
   const left =
     keys.total === null || keysPerSecond === 0 ? undefined : (keys.total - keys.done) / keysPerSecond;
   return [
     `${slots.done} of ${slots.total} slots`,
     keys.total === null ? `${short(keys.done)} keys` : `${short(keys.done)} of ${short(keys.total)} keys`,
     limits.paused ? 'paused' : `${short(keysPerSecond)} keys/s`,
+    ...(givesWayOn.length === 0 || limits.paused ? [] : ['giving way']),
     ...(left === undefined || limits.paused ? [] : [`${duration(left)} left`]),
     ...(limits.keysPerSecond === null ? [] : [`at most ${short(limits.keysPerSecond)} keys/s`]),
     `process ${pid} on ${host}`,

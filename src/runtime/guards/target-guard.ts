@@ -25,6 +25,8 @@ const maxPendingKeysNearLimit = 200;
 /** The limit holds this many batches, so that sending goes on during a look. */
 const batchesPerLimit = 4;
 const lookEveryMs = 20;
+/** For a master without replicas and without a memory limit, where a look only shows that this still holds. */
+const lookAtFreeEveryMs = 100;
 const listReplicasEveryMs = 1000;
 /** After Ctrl-C, open slots are finished only if the replicas keep up. */
 const timeoutAfterInterruptMs = 2000;
@@ -114,7 +116,7 @@ export class TargetGuard {
     const startMs = this.#nowMs;
     await this.#until(caller, () => {
       // Anything may have changed during a pause.
-      if (this.#lookedMs < startMs - 2 * lookEveryMs) return false;
+      if (this.#lookedMs < startMs - 2 * this.#lookEveryMs) return false;
       const { overflow } = this;
       if (overflow !== undefined) throw overflow;
       if (!this.#hasRoomFor(count)) return false;
@@ -127,7 +129,7 @@ export class TargetGuard {
       pending.isSent = true;
       this.#keysSinceLook += count;
       const isDue =
-        this.#nowMs - this.#lookedMs > lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2;
+        this.#nowMs - this.#lookedMs > this.#lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2;
       // If it fails, the next batch has to wait for a look, and gets the error.
       if (isDue) this.look().catch(() => {});
     }
@@ -157,6 +159,10 @@ export class TargetGuard {
     if (isLimited && isNearLimit(this.#memory)) return maxPendingKeysNearLimit;
     const isFree = this.#info !== undefined && !isLimited && this.#replicas.length === 0;
     return isFree ? Number.POSITIVE_INFINITY : maxPendingKeys;
+  }
+
+  get #lookEveryMs(): number {
+    return Number.isFinite(this.#maxPendingKeys) ? lookEveryMs : lookAtFreeEveryMs;
   }
 
   #hasRoomFor(count: number): boolean {

@@ -25,10 +25,9 @@ export const pacedSteps: ReadonlySet<Step['kind']> = new Set([
   'move-slots',
   'gather-keys',
   'import-keys',
+  'restore-files',
   'sync-keys',
 ]);
-
-const noPauseInSync = 'A sync does not use MIGRATE, so --max-pause does not apply to it.';
 
 export class Job {
   readonly #tools: JobTools;
@@ -79,12 +78,13 @@ export class Job {
     if (!steps.some(({ kind }) => pacedSteps.has(kind)))
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
     this.#tools.pace.change(change);
-    if (this.#isSync) return change.maxPauseMs === undefined ? [] : [noPauseInSync];
+    const noPause = `A ${this.#plan?.operation} does not use MIGRATE, so --max-pause does not apply to it.`;
+    if (this.#usesRestore) return change.maxPauseMs === undefined ? [] : [noPause];
     return this.#progress.isByServers ? notesForServers(change) : [];
   }
 
-  get #isSync(): boolean {
-    return this.#plan?.operation === 'sync';
+  get #usesRestore(): boolean {
+    return this.#plan?.operation === 'sync' || this.#plan?.operation === 'restore';
   }
 
   #describe(): RunningJob {
@@ -96,7 +96,8 @@ export class Job {
       host: hostname(),
       pid: process.pid,
       ...{ slots, keys, keysPerSecond },
-      limits: { ...this.#tools.pace.limits, ...(this.#isSync && { maxPauseMs: null }) },
+      limits: { ...this.#tools.pace.limits, ...(this.#usesRestore && { maxPauseMs: null }) },
+      givesWayOn: this.#tools.pace.throttle.givesWayOn,
     };
   }
 }

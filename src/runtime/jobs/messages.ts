@@ -22,6 +22,7 @@ export interface PaceChange {
   /** null: no limit. */
   readonly keysPerSecond?: number | null;
   readonly maxPauseMs?: number;
+  readonly maxLoadPercent?: number;
 }
 
 export interface Question {
@@ -51,6 +52,7 @@ export function parseQuestion(text: string): Question | undefined {
     paused: v.exactOptional(v.boolean()),
     keysPerSecond: v.exactOptional(v.nullable(integer(1, maxKeysPerSecond))),
     maxPauseMs: v.exactOptional(integer(1, longestPauseMs)),
+    maxLoadPercent: v.exactOptional(integer(1, 100)),
   });
   const answerTo = v.pipe(v.string(), v.startsWith(answersPrefix));
   return parseMessage(text, v.object({ answerTo, change: v.exactOptional(change) }));
@@ -81,7 +83,9 @@ export function parseAnswer(text: string): Answer | undefined {
       paused: v.fallback(v.boolean(), false),
       keysPerSecond: countOrNull,
       maxPauseMs: countOrNull,
+      maxLoadPercent: countOrNull,
     }),
+    givesWayOn: v.fallback(v.array(v.object({ host: v.string(), port: integer(0, 65_535) })), []),
   });
   const slots = v.array(v.object({ first: integer(0, 16_383), last: integer(0, 16_383) }));
   return parseMessage(text, v.object({ job, slots, notes: v.array(v.string()) }));

@@ -7,11 +7,19 @@ export async function* withPaceChanges(
   events: AsyncGenerator<TribEvent, void>,
   pace: Pace,
 ): AsyncGenerator<TribEvent, void> {
-  let isChanged = false;
+  const changes: TribEvent[] = [];
   let wake = (): void => {};
-  pace.onChange = () => {
-    isChanged = true;
+  const insert = (event: TribEvent): void => {
+    changes.push(event);
     wake();
+  };
+  const { throttle } = pace;
+  pace.onChange = () => insert({ type: 'paced', ...pace.limits });
+  throttle.onChange = () =>
+    insert({ type: 'giving-way', nodes: throttle.givesWayOn, maxLoadPercent: pace.limits.maxLoadPercent });
+  const stopInserting = (): void => {
+    pace.onChange = () => {};
+    throttle.onChange = () => {};
   };
   try {
     for (;;) {
@@ -29,10 +37,8 @@ export async function* withPaceChanges(
         )
         .then(() => wake());
       for (;;) {
-        if (isChanged) {
-          isChanged = false;
-          yield { type: 'paced', ...pace.limits };
-        } else if (failure !== undefined) throw failure.error;
+        if (changes.length > 0) yield changes.shift() as TribEvent;
+        else if (failure !== undefined) throw failure.error;
         else if (next !== undefined) break;
         else {
           await new Promise<void>((resolve) => {
@@ -41,10 +47,12 @@ export async function* withPaceChanges(
         }
       }
       if (next.done === true) return;
+      // Nothing follows the last event.
+      if (next.value.type === 'finished') stopInserting();
       yield next.value;
     }
   } finally {
-    pace.onChange = () => {};
+    stopInserting();
     await events.return();
   }
 }

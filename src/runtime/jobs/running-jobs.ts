@@ -36,7 +36,11 @@ export interface RunningJob {
     readonly paused: boolean;
     readonly keysPerSecond: number | null;
     readonly maxPauseMs: number | null;
+    /** null: the job runs a trib that has no such limit. */
+    readonly maxLoadPercent: number | null;
   };
+  /** The masters on which it leaves time to other clients at present. */
+  readonly givesWayOn: readonly Address[];
 }
 
 /** A job whose host has lost its network may still be subscribed, but does not answer. */

@@ -205,7 +205,7 @@ export class Migrator {
     const announced = this.#owners.announced(target);
     const credentials = client.acceptedCredentials;
     const way = { target: announced, credentials, database, copy: this.#copy, replace };
-    const [reply = null] = await this.#sender.send({ source, target: client }, way, keys);
+    const [reply = null] = await this.#sender.send({ source, target: client }, way, [keys]);
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
     return this.#judge(reply, source.address, target);

@@ -5,7 +5,8 @@
 import { ReplyError } from '../../client/command.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
-import type { OpenedKeys, SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
+import { keysIn } from '../../survey/slot-keys.ts';
+import type { OpenedKeys, SlotDrainer, SmallSlot } from '../../transfer/migrate/slot-drainer.ts';
 import { StuckSlot } from '../../transfer/stuck-slot.ts';
 import type { Closer, NotifySource } from './close.ts';
 import type { Ends } from './ends.ts';
@@ -25,17 +26,20 @@ export type Moved = (slot: number, keys: number) => void;
 /** Concurrent MIGRATE commands: while one runs, the others are queued on the source, so it never waits for trib. */
 const lanes = 3;
 /** Limit of open slots in all stages: enough to continue while the first ones wait to be closed (close.ts). */
-const maxOpenSlots = 128;
+const maxOpenSlots = 256;
 /** Limit for large slots, in MIGRATE batches of the current size: an interruption must finish all open slots. */
-const maxOpenBatches = 80;
+const maxOpenBatches = 160;
 /** Factor for both limits while no slot can be closed yet. */
-const moreAtFirst = 3;
-const slotsOpenedAtOnce = 32;
-const slotsClosedAtOnce = 32;
+const moreAtFirst = 1.5;
+/** A node writes nodes.conf for each batch. */
+const slotsOpenedAtOnce = 64;
+const slotsClosedAtOnce = 64;
 
 /** An open slot, with the keys that were listed when it was opened. */
 interface ReadySlot extends OpenableSlot {
   readonly known?: OpenedKeys | undefined;
+  /** Set if these were all of its keys. */
+  readonly small?: SmallSlot | undefined;
 }
 
 /**
@@ -108,17 +112,45 @@ class SlotStream {
     for (;;) {
       const slot = await this.#next();
       if (slot === undefined) return;
-      try {
-        const keys = await this.#drainer.drain(slot.slot, slot.known);
-        this.#keysMoved.set(slot.slot, (this.#keysMoved.get(slot.slot) ?? 0) + keys);
-        this.#drained.push(slot);
-      } catch (error) {
-        this.#release(slot);
-        if (error instanceof StuckSlot) this.#stuck.push(error);
-        else this.#fail(error);
-      }
+      if (slot.small !== undefined && this.#drainer.fitTogether([slot.small]))
+        await this.#drainSmall(slot, slot.small);
+      else await this.#drain(slot);
       if (this.#drained.length >= slotsClosedAtOnce) this.#close();
     }
+  }
+
+  async #drain(slot: ReadySlot): Promise<void> {
+    try {
+      this.#addDrained(slot, await this.#drainer.drain(slot.slot, slot.known));
+    } catch (error) {
+      this.#release(slot);
+      if (error instanceof StuckSlot) this.#stuck.push(error);
+      else this.#fail(error);
+    }
+  }
+
+  /** Takes as many of the following small slots along as fit. The closer finds a slot that has keys after all. */
+  async #drainSmall(first: ReadySlot, keys: SmallSlot): Promise<void> {
+    const [slots, smalls] = [[first], [keys]];
+    for (let next = this.#ready[0]?.small; next !== undefined; next = this.#ready[0]?.small) {
+      if (!this.#drainer.fitTogether([...smalls, next])) break;
+      slots.push(this.#ready.shift() as ReadySlot);
+      smalls.push(next);
+    }
+    const moved = await this.#drainer.drainSmall(smalls).catch((error: unknown): SmallSlot[] => {
+      this.#fail(error);
+      return [];
+    });
+    for (const slot of slots) {
+      if (slot.small !== undefined && moved.includes(slot.small))
+        this.#addDrained(slot, slot.small.keys.length);
+      else this.#ready.unshift(unlisted(slot));
+    }
+  }
+
+  #addDrained(slot: ReadySlot, keys: number): void {
+    this.#keysMoved.set(slot.slot, (this.#keysMoved.get(slot.slot) ?? 0) + keys);
+    this.#drained.push(unlisted(slot));
   }
 
   /** The next open slot; undefined if all are done or no more may be started. */
@@ -166,18 +198,27 @@ class SlotStream {
 
   async #open(batch: readonly OpenableSlot[]): Promise<void> {
     const numbers = batch.map(({ slot }) => slot);
+    const { batchKeys } = this.#drainer;
     const answers = await openSlots(this.#ends, numbers, [
       ...numbers.map((slot) => this.#drainer.listKeys(slot)),
       keyspaceCommand,
     ]);
     const keyspace = answers.at(-1);
-    for (const [index, slot] of batch.entries()) {
+    const databases = keyspace instanceof ReplyError ? undefined : databasesIn(keyspace);
+    const usesOneDatabase = databases?.every((database) => database === 0) === true;
+    for (const [index, { slot, keys: count }] of batch.entries()) {
       const listed = answers[index];
       const known =
-        listed instanceof ReplyError || keyspace instanceof ReplyError
-          ? undefined
-          : { listed, databases: databasesIn(keyspace) };
-      this.#ready.push({ ...slot, state: 'open', known });
+        listed instanceof ReplyError || databases === undefined ? undefined : { listed, databases };
+      const keys = keysIn(listed);
+      const isSmall = usesOneDatabase && keys.length > 0 && keys.length < batchKeys;
+      this.#ready.push({
+        slot,
+        keys: count,
+        state: 'open',
+        known,
+        small: isSmall ? { slot, keys } : undefined,
+      });
     }
   }
 
@@ -199,8 +240,8 @@ class SlotStream {
     const { held, late } = await this.#closer.closeDrained(inState(false), this.#notify);
     const stillLate = [...late, ...(await this.#closer.closeTaken(inState(true), this.#notify))];
     for (const slot of batch) {
-      if (stillLate.includes(slot.slot)) this.#ready.unshift({ ...slot, state: 'late', known: undefined });
-      else if (held.includes(slot.slot)) this.#ready.unshift({ ...slot, known: undefined });
+      if (stillLate.includes(slot.slot)) this.#ready.unshift({ ...slot, state: 'late' });
+      else if (held.includes(slot.slot)) this.#ready.unshift(slot);
       else {
         this.#release(slot);
         this.#moved(slot.slot, this.#keysMoved.get(slot.slot) ?? 0);
@@ -217,4 +258,9 @@ class SlotStream {
   #fail(error: unknown): void {
     this.#failure ??= { error };
   }
+}
+
+/** The slot without its list of keys, which is outdated. */
+function unlisted({ slot, keys, state }: ReadySlot): ReadySlot {
+  return { slot, keys, state };
 }

@@ -15,6 +15,8 @@ const shortShare = 0.4;
 const decay = 0.9;
 /** Batch sizes must differ by this share of their mean to determine the line. */
 const minSpread = 0.05;
+/** Weight of the latest MIGRATE in the mean of all. */
+const latestWeight = 0.25;
 
 export class BatchSize {
   readonly #fixed: number | undefined;
@@ -23,6 +25,7 @@ export class BatchSize {
   #size: number;
   /** Fixed time of a MIGRATE (round trip), as far as known. */
   #roundTripMs = 0;
+  #usual: { readonly keys: number; readonly commandMs: number } | undefined;
   #former: { readonly keys: number; readonly tookMs: number } | undefined;
 
   /** `fixed`: size given by the operator. `maxPauseMs`: longest time for one MIGRATE; a function if it can change. */
@@ -36,11 +39,26 @@ export class BatchSize {
     return this.#size;
   }
 
+  /** True if MIGRATE commands with these numbers of keys probably fit into one pause together. */
+  fitTogether(counts: readonly number[]): boolean {
+    if (this.#usual === undefined) return false;
+    const { keys, commandMs } = this.#usual;
+    // Fewer keys may take just as long, since the round trip to the target stays.
+    return (
+      counts.reduce((sum, count) => sum + commandMs * Math.max(1, count / keys), 0) <= this.#maxPauseMs()
+    );
+  }
+
   /**
-   * Records that a MIGRATE of `keys` keys took the source `tookMs`. The replies to two queued commands arrive
-   * together, after the time of both, so each measurement is averaged with the previous one.
+   * Records that a MIGRATE of `keys` keys took the source `commandMs`, and `tookMs` with those queued beside it. The
+   * replies to two queued commands arrive together, so each measurement is averaged with the previous one.
    */
-  learn(keys: number, tookMs: number): void {
+  learn(keys: number, tookMs: number, commandMs = tookMs): void {
+    const usual = this.#usual ?? { keys, commandMs };
+    this.#usual = {
+      keys: usual.keys + (keys - usual.keys) * latestWeight,
+      commandMs: usual.commandMs + (commandMs - usual.commandMs) * latestWeight,
+    };
     if (this.#fixed !== undefined || keys === 0) return;
     const former = this.#former ?? { keys, tookMs };
     this.#former = { keys, tookMs };

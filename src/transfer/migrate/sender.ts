@@ -1,5 +1,5 @@
 /**
- * Sends keys with MIGRATE and adapts the number of keys per command to the time for which the source is busy.
+ * Sends keys with MIGRATE, and measures for how long that keeps the source busy.
  *
  * The source executes all queued commands in one turn of its event loop and replies at the end, while its clients
  * wait. So MIGRATE commands whose replies arrive together are measured together.
@@ -8,14 +8,17 @@
 import type { Command, Reply } from '../../client/command.ts';
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import type { StepContext } from '../../runtime/context.ts';
-import { allowedPauseMs } from '../../runtime/context.ts';
 import { askSizes } from '../../survey/key-samples.ts';
 import { BatchSize } from './batch-size.ts';
 import type { SizeGuard } from './large-keys.ts';
 import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
+
+/** The longest MIGRATE while trib gives way. Shorter ones would cost more time for each key. */
+const busyPauseMs = 3;
 
 interface SenderEnds {
   readonly source: NodeClient;
@@ -23,11 +26,18 @@ interface SenderEnds {
   readonly lost?: AbortController | undefined;
 }
 
+/**
+ * A source waits for a target that hangs once for each queued MIGRATE. So the commands of one request share the timeout,
+ * and each gets at least the default node timeout: after that, the target counts as failed anyway.
+ */
+const leastSharedTimeoutMs = 15_000;
+
 interface Turn {
   readonly startMs: number;
   endMs: number;
   keys: number;
-  count: number;
+  commands: number;
+  requests: number;
 }
 
 export class Sender {
@@ -35,6 +45,8 @@ export class Sender {
   readonly #guard: SizeGuard;
   readonly #size: BatchSize;
   readonly #minKeys: number;
+  /** The time that the next request may take. */
+  #pauseMs = 0;
   #lastReplyMs = 0;
   /** Consecutive MIGRATE commands whose connection to the target broke. */
   #breaks = 0;
@@ -45,7 +57,7 @@ export class Sender {
     this.#guard = guard;
     this.#context = context;
     this.#minKeys = minKeys;
-    this.#size = new BatchSize(context.moveOptions.pipeline, () => allowedPauseMs(context));
+    this.#size = new BatchSize(context.moveOptions.pipeline, () => this.#pauseMs);
   }
 
   /** Number of keys for the next MIGRATE. */
@@ -55,23 +67,41 @@ export class Sender {
     return Math.min(keys, pace?.portionKeys ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Returns the replies to MIGRATE and to the commands pipelined after it. Waits for the guard of the target first. */
+  /** True if one request may have MIGRATE commands with these numbers of keys. */
+  fitTogether(counts: readonly number[]): boolean {
+    const { moveOptions, pace } = this.#context;
+    return (
+      counts.length * leastSharedTimeoutMs <= moveOptions.timeoutMs &&
+      counts.reduce((sum, keys) => sum + keys, 0) <= (pace?.portionKeys ?? Number.POSITIVE_INFINITY) &&
+      this.#size.fitTogether(counts)
+    );
+  }
+
+  /**
+   * Sends a MIGRATE for each of `batches` in one request. Returns their replies, and those to the commands pipelined
+   * after them. First gives way to other clients, and waits for the guard of the target.
+   */
   async send(
-    { source, target, lost }: SenderEnds,
+    ends: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
-    keys: readonly Buffer[],
+    batches: readonly (readonly Buffer[])[],
     next: readonly Command[] = [],
   ): Promise<Reply[]> {
-    const { guards, emit, signal } = this.#context;
-    const guard = guards?.of(target.address);
-    const transmit = (): Promise<Reply[]> => this.#transmit(source, way, keys, next);
+    const { source, target, lost } = ends;
+    const { guards, emit, signal, pace } = this.#context;
+    await pace?.throttle.giveWay(source, signal);
+    await pace?.throttle.giveWay(target, signal);
+    const keys = ([] as Buffer[]).concat(...batches);
+    const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, next);
     const batch = { database: way.database ?? 0, keys };
-    const replies = await (guard?.send(batch, { emit, signal, lost }, transmit) ?? transmit());
-    const [reply] = replies;
-    const failure = reply instanceof ReplyError ? reply.message : '';
+    const replies = await (guards?.of(target.address).send(batch, { emit, signal, lost }, transmit) ??
+      transmit());
+    const failure =
+      replies.slice(0, batches.length).find((reply) => reply instanceof ReplyError)?.message ?? '';
     // One broken connection has many possible causes.
     this.#breaks = failure.startsWith('IOERR') ? this.#breaks + 1 : 0;
-    if (this.#breaks > 2 || isBulkTooLong(failure)) {
+    // The caller sends a batch that has failed again, alone.
+    if (batches.length === 1 && (this.#breaks > 2 || isBulkTooLong(failure))) {
       const sizes = await askSizes(source, keys, true);
       await refuseOversized(
         target,
@@ -83,30 +113,49 @@ export class Sender {
   }
 
   async #transmit(
-    source: NodeClient,
+    { source, target }: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
-    keys: readonly Buffer[],
+    batches: readonly (readonly Buffer[])[],
     next: readonly Command[],
   ): Promise<Reply[]> {
     const { clock, moveOptions } = this.#context;
-    const { timeoutMs } = moveOptions;
+    const shared = { ...way, timeoutMs: Math.floor(moveOptions.timeoutMs / batches.length) };
+    const commands = [...batches.map((keys) => migrateCommand(shared, keys)), ...next];
     const sentMs = clock.monotonicMs();
-    const replies = await source.pipeline([migrateCommand({ ...way, timeoutMs }, keys), ...next], {
-      timeoutMs: replyTimeoutMs(timeoutMs),
-    });
-    this.#measure(keys.length, sentMs, clock.monotonicMs());
+    const replies = await source.pipeline(commands, { timeoutMs: replyTimeoutMs(moveOptions.timeoutMs) });
+    const nowMs = clock.monotonicMs();
+    const arrivedMs = Math.min(nowMs, sentMs + source.occupancy.roundTripMs);
+    target.occupancy.addWork(arrivedMs, nowMs);
+    this.#pauseMs = this.#pauseFor(source, target);
+    this.#measure(batches, arrivedMs, nowMs);
     return replies;
   }
 
-  #measure(keys: number, sentMs: number, nowMs: number): void {
+  #pauseFor(source: NodeClient, target: NodeClient): number {
+    const { pace, moveOptions } = this.#context;
+    const { maxPauseMs } = pace ?? moveOptions;
+    if ([source, target].some((end) => pace?.throttle.givesWayTo(end)))
+      return Math.min(maxPauseMs, busyPauseMs);
+    // With shorter commands, a distant source would mostly wait for trib.
+    return Math.max(maxPauseMs, source.occupancy.roundTripMs);
+  }
+
+  #measure(batches: readonly (readonly Buffer[])[], arrivedMs: number, nowMs: number): void {
     let turn = this.#turn;
     if (turn === undefined) {
-      turn = { startMs: Math.max(sentMs, this.#lastReplyMs), endMs: nowMs, keys: 0, count: 0 };
+      turn = {
+        startMs: Math.max(arrivedMs, this.#lastReplyMs),
+        endMs: nowMs,
+        keys: 0,
+        commands: 0,
+        requests: 0,
+      };
       this.#turn = turn;
-      this.#context.clock.after(0, () => this.#learn());
+      nextTurn(() => this.#learn());
     }
-    turn.keys += keys;
-    turn.count++;
+    for (const keys of batches) turn.keys += keys.length;
+    turn.commands += batches.length;
+    turn.requests++;
     turn.endMs = nowMs;
     this.#lastReplyMs = nowMs;
   }
@@ -115,9 +164,9 @@ export class Sender {
     const turn = this.#turn;
     this.#turn = undefined;
     if (turn === undefined) return;
-    const keys = Math.ceil(turn.keys / turn.count);
-    const tookMs = turn.endMs - turn.startMs;
-    this.#size.learn(keys, tookMs);
-    this.#guard.learn(keys, tookMs);
+    const keys = Math.ceil(turn.keys / turn.commands);
+    const commandMs = (turn.endMs - turn.startMs) / turn.commands;
+    this.#size.learn(keys, commandMs * turn.requests, commandMs);
+    this.#guard.learn(keys, commandMs * turn.requests);
   }
 }

@@ -50,6 +50,12 @@ export interface OpenedKeys {
   readonly listed: Reply | undefined;
 }
 
+/** A slot whose keys are all in database 0, with these keys. */
+export interface SmallSlot {
+  readonly slot: number;
+  readonly keys: readonly Buffer[];
+}
+
 export class SlotDrainer {
   readonly #ends: DrainEnds;
   readonly #context: StepContext;
@@ -65,8 +71,43 @@ export class SlotDrainer {
 
   /** Number of keys for the next MIGRATE. */
   get batchKeys(): number {
-    const { batchKeys } = this.#sender;
-    return Math.min(batchKeys, this.#context.guards?.of(this.#ends.target.address).maxBatchKeys ?? batchKeys);
+    return Math.min(this.#sender.batchKeys, this.#guardedKeys);
+  }
+
+  /** The most keys that the guard of the target accepts at once. */
+  get #guardedKeys(): number {
+    return this.#context.guards?.of(this.#ends.target.address).maxBatchKeys ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** True if `drainSmall` may take these slots together. */
+  fitTogether(slots: readonly SmallSlot[]): boolean {
+    const counts = slots.map(({ keys }) => keys.length);
+    return (
+      Math.max(...counts) <= this.batchKeys &&
+      counts.reduce((sum, keys) => sum + keys, 0) <= this.#guardedKeys &&
+      (slots.length === 1 || this.#sender.fitTogether(counts))
+    );
+  }
+
+  /**
+   * Moves the keys of several slots in one round trip, which takes a fraction of the processor time of one for each.
+   * Returns the slots whose keys have moved. The others need `drain`, which finds out why. Throws a TribError.
+   */
+  async drainSmall(slots: readonly SmallSlot[]): Promise<SmallSlot[]> {
+    const { moveOptions, pace, signal, emit } = this.#context;
+    try {
+      const batches = slots.map(({ keys }) => keys);
+      const all = ([] as Buffer[]).concat(...batches);
+      if ((await this.#guard.fit(all)).now.length < all.length) return [];
+      await pace?.pass(all.length, signal);
+      const replies = await this.#send(0, batches, moveOptions.replace);
+      const moved = slots.filter((_, index) => String(replies[index]) === 'OK');
+      for (const small of moved) emit({ type: 'keys-moved', slot: small.slot, keys: small.keys.length });
+      return moved;
+    } catch (error) {
+      await this.#pauseFor(error, new Patience(this.#context.clock));
+      return [];
+    }
   }
 
   /** Command that lists keys of a slot for the next MIGRATE, plus `staying` keys that are listed again. */
@@ -130,7 +171,7 @@ export class SlotDrainer {
         // After an interruption, open slots are finished without a rate limit.
         if (await pace?.pass(now.length, signal)) patience.renew();
         // Listing the remaining keys in the same pipeline saves a round trip.
-        const [reply = null, next = null] = await this.#send(batch, replace, [
+        const [reply = null, next = null] = await this.#send(database, [now], replace, [
           this.listKeys(slot, staying.size),
         ]);
         const verdict = this.#judge(reply);
@@ -159,11 +200,16 @@ export class SlotDrainer {
     return this.#keysOf(reply);
   }
 
-  #send({ database, keys }: Batch, replace: boolean, next: readonly Command[] = []): Promise<Reply[]> {
+  #send(
+    database: number,
+    batches: readonly (readonly Buffer[])[],
+    replace: boolean,
+    next: readonly Command[] = [],
+  ): Promise<Reply[]> {
     const { stream, target, targetForSource, lost } = this.#ends;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
-    return this.#sender.send({ source: stream.in(database), target, lost }, way, keys, next);
+    return this.#sender.send({ source: stream.in(database), target, lost }, way, batches, next);
   }
 
   /** Throws TemporaryError for temporary errors, a TribError for others. */
@@ -192,7 +238,7 @@ export class SlotDrainer {
 
   async #sendAgain(batch: Batch, replace: boolean): Promise<void> {
     if (batch.keys.length === 0) return;
-    const [reply = null] = await this.#send(batch, replace);
+    const [reply = null] = await this.#send(batch.database, [batch.keys], replace);
     // Busy again only if a client writes there at present; then the next round compares again.
     if (this.#judge(reply) === 'busy') throw new TemporaryError(messageOf(reply));
   }

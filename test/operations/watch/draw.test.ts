@@ -77,7 +77,8 @@ function busyDay(): WatchState {
           slots: { done: 100, total: 1000 },
           keys: { done: 24_000, total: 240_000 },
           keysPerSecond: 2400,
-          limits: { paused: false, keysPerSecond: 5000, maxPauseMs: 5 },
+          limits: { paused: false, keysPerSecond: 5000, maxPauseMs: 5, maxLoadPercent: 25 },
+          givesWayOn: [],
         },
       ],
       hotSlots: [

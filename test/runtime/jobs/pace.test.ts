@@ -10,7 +10,7 @@ import {
 } from '../../../src/runtime/jobs/messages.ts';
 import { Pace, type PaceLimits } from '../../../src/runtime/pace.ts';
 
-const limits: PaceLimits = { paused: false, keysPerSecond: 500, maxPauseMs: 5 };
+const limits: PaceLimits = { paused: false, keysPerSecond: 500, maxPauseMs: 5, maxLoadPercent: 25 };
 
 describe('Pace', () => {
   it('holds keys back while paused, until it continues or the operator interrupts', async () => {

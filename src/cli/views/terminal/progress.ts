@@ -33,6 +33,7 @@ export class Progress {
   readonly #parts = new ProgressText();
   #samples: Sample[] = [];
   #pace: Paced | undefined;
+  #givesWay = false;
   #sync: SyncProgress | undefined;
   /** Why a sync waits. Its next report would replace that line at once. */
   #stall: string | undefined;
@@ -75,7 +76,13 @@ export class Progress {
       case 'paced':
         this.#pace = event;
         this.#samples = [];
-        return this.#sync === undefined ? this.#moving() : this.#syncing(this.#sync);
+        if (this.#sync !== undefined) return this.#syncing(this.#sync);
+        return this.#slots > 0 ? this.#moving() : this.#parting();
+      case 'giving-way':
+        // The next progress shows it.
+        this.#givesWay = event.nodes.length > 0;
+        this.#samples = [];
+        return undefined;
       default:
         return undefined;
     }
@@ -90,7 +97,7 @@ export class Progress {
 
   #parting(): string {
     const { share, text } = this.#parts;
-    return share === undefined ? text : this.#line(share, [text]);
+    return share === undefined ? [text, ...this.#paceWords()].join(', ') : this.#line(share, [text]);
   }
 
   #moving(): string {
@@ -127,7 +134,10 @@ export class Progress {
   #paceWords(): string[] {
     const { paused = false, keysPerSecond = null } = this.#pace ?? {};
     if (paused) return ['paused'];
-    return keysPerSecond === null ? [] : [`at most ${short(keysPerSecond)} keys/s`];
+    return [
+      ...(this.#givesWay ? ['giving way'] : []),
+      ...(keysPerSecond === null ? [] : [`at most ${short(keysPerSecond)} keys/s`]),
+    ];
   }
 
   #leftMs(share: number): number | undefined {

@@ -1,0 +1,77 @@
+/**
+ * Decides what share of a master's time trib takes, and when it may send its next batch. Pure. Shares are fractions of
+ * the elapsed time; times are monotonic milliseconds.
+ */
+
+/** Less demand is ignored: about 50 simple commands a second. */
+const idleDemand = 0.0005;
+/**
+ * From here a master is busy: about 4000 simple commands a second. That is far from saturation, but a client that waits
+ * for each reply cannot show how much more it would send if trib left it the time.
+ */
+const busyDemand = 0.04;
+/** The highest demand of this period counts, so that a short gap in a load does not end the throttle. */
+const memoryMs = 500;
+/** Lets a batch make up for a timer that was late. */
+const creditMs = 3;
+/** The longest rest, so that a job makes progress even after a request that hung. */
+const longestRestMs = 2000;
+/** A batch is paid for when its reply arrives. Until then, it holds the next back for this part of its likely turn. */
+const advance = 0.7;
+/** Weight of the latest batch in the estimate of the next. */
+const latestWeight = 0.3;
+
+export interface Control {
+  /** The shares of the master's time that other clients used in the latest samples. */
+  readonly demands: readonly { readonly atMs: number; readonly demand: number }[];
+  /** How long trib had occupied the master in total at the last decision, and at the last batch. */
+  readonly ownMs: number;
+  readonly ownAtBatchMs: number;
+  /** The time from which trib is within its share again. */
+  readonly paidMs: number;
+  /** When the last batch was sent, and how long one usually occupies the master. */
+  readonly sentMs: number;
+  readonly batchMs: number;
+}
+
+/** Without debts for the `ownMs` so far. */
+export function startControl(ownMs: number): Control {
+  const never = Number.NEGATIVE_INFINITY;
+  return { demands: [], ownMs, ownAtBatchMs: ownMs, paidMs: never, sentMs: never, batchMs: 0 };
+}
+
+export function withDemand(control: Control, atMs: number, demand: number): Control {
+  const recent = control.demands.filter((sample) => sample.atMs > atMs - memoryMs);
+  return { ...control, demands: [...recent, { atMs, demand }] };
+}
+
+/**
+ * 1 on an idle master, `maxLoad` on a busy one. Between them the share falls steeply at first: a small demand may be
+ * that of a client which trib is starving, and then it grows with each step.
+ */
+export function shareOf({ demands }: Control, maxLoad: number): number {
+  const demand = demands.reduce((highest, sample) => Math.max(highest, sample.demand), 0);
+  if (demand < idleDemand) return 1;
+  return demand >= busyDemand ? maxLoad : 1 - Math.sqrt(demand / busyDemand) * (1 - maxLoad);
+}
+
+export interface Decision {
+  readonly control: Control;
+  /** 0: send the batch now. Otherwise decide again after this time at the latest. */
+  readonly restMs: number;
+}
+
+/** For a batch that is ready. `ownMs`: how long trib has occupied the master in total. */
+export function decide(before: Control, nowMs: number, ownMs: number, maxLoad: number): Decision {
+  const share = shareOf(before, maxLoad);
+  const usedMs = ownMs - before.ownMs;
+  const owedMs = Math.max(before.paidMs, nowMs - usedMs - creditMs) + usedMs / share;
+  const paidMs = share === 1 ? nowMs : Math.min(owedMs, nowMs + longestRestMs);
+  const heldMs = share === 1 ? nowMs : before.sentMs + (advance * before.batchMs) / share;
+  const dueMs = Math.min(Math.max(paidMs, heldMs), before.sentMs + longestRestMs);
+  if (dueMs > nowMs) return { control: { ...before, ownMs, paidMs }, restMs: dueMs - nowMs };
+  // One batch that took very long must not hold back many.
+  const latestMs = Math.min(ownMs - before.ownAtBatchMs, 2 * before.batchMs + 1);
+  const batchMs = before.batchMs + (latestMs - before.batchMs) * latestWeight;
+  return { control: { ...before, ownMs, ownAtBatchMs: ownMs, paidMs, sentMs: nowMs, batchMs }, restMs: 0 };
+}
