@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { backup } from '../../src/operations/backup/run.ts';
+import { keySlot } from '../../src/protocol/slots/key-slot.ts';
+import type { TestNode } from '../../src/testing/index.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import type { Client } from './client.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
@@ -75,6 +77,26 @@ for (const [engines, count] of pairs) {
           differenceCount: 2,
         });
       }
+    });
+
+    it('follows keys into a slot that is half moved', async () => {
+      await using scene = await fromServer(engines);
+      await run(scene.from, 'MSET {b}stays x {b}moves x {b}differs x');
+      await scene.sync();
+      await run(scene.to, 'SET {b}differs y; SET {b}extra y');
+      const slot = keySlot('b');
+      const [owner, importer] = scene.target.masters as [TestNode, TestNode];
+      await importer.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
+      await owner.call('CLUSTER', 'SETSLOT', slot, 'MIGRATING', importer.id);
+      for (const key of ['{b}moves', '{b}differs', '{b}extra'])
+        await owner.call('MIGRATE', importer.host, importer.port, key, 0, 5000);
+      expect(await scene.verify()).toMatchObject({
+        keys: 4,
+        differences: [
+          { name: '{b}differs', kind: 'value' },
+          { name: '{b}extra', kind: 'extra' },
+        ],
+      });
     });
 
     it('ignores what reads do to a stream without being replicated', async () => {

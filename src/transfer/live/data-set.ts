@@ -1,6 +1,12 @@
 /** Gives access to the keys of a cluster or server while its masters fail over and its slots move. */
 
-import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  type EncodedCommands,
+  type Reply,
+  ReplyError,
+} from '../../client/command.ts';
 import { NoSuchDatabase } from '../../client/node-client.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
@@ -12,6 +18,7 @@ import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { type Redirection, redirectionIn } from '../../survey/slot-owners.ts';
 import { groupByPlace, type KeyName } from '../write/entries.ts';
 import { type Finder, finderFor, type Layout } from './find-shards.ts';
+import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
 import { type Position, positionIn, type Shard } from './shard.ts';
 
 /** Where and when commands were executed: after `from` and before `to` in the stream of a master. */
@@ -27,16 +34,14 @@ export interface Answer {
   readonly moment: Moment;
 }
 
-interface Request extends KeyName {
-  readonly commands: readonly Command[];
-  /** The node that imports the slot, after ASK. */
-  importer?: Address | undefined;
-  answer?: Answer;
+interface Request extends KeyRequest {
+  importer: Address | undefined;
+  answer: Answer | undefined;
 }
 
+type Encoder = (requests: readonly KeyRequest[]) => readonly Command[] | EncodedCommands;
+
 const maxRedirections = 10;
-const replication: Command = ['INFO', 'replication'];
-const asking: Command = ['ASKING'];
 
 export class DataSet {
   /** Its requests fail at once if a node is gone. */
@@ -126,26 +131,19 @@ export class DataSet {
    * Runs commands for each key on its master, and follows redirections. With `once`, no command is executed twice.
    * Throws a TribError; after a ConnectionLost it is unknown which commands were executed.
    */
-  async ask<Name extends KeyName>(
+  ask<Name extends KeyName>(
     names: readonly Name[],
     commandsFor: (key: Buffer, name: Name) => readonly Command[],
     once = false,
   ): Promise<Answer[]> {
-    const requests = names.map((name): Request => {
-      const { db, key } = name;
-      return { db, key, commands: commandsFor(Buffer.from(key, 'latin1'), name) };
-    });
-    for (let left = requests, hops = 0; left.length > 0; hops++) {
-      if (hops > maxRedirections) throw new ConnectionLost('The masters disagree about the owner of a slot.');
-      if (hops > 1) await delay(this.pool.clock, hops);
-      const groups = groupByPlace(
-        left,
-        ({ key, importer }) => importer ?? (this.of(keySlot(key)) as Address),
-      );
-      await allEnded(groups.map(([address, group]) => this.#send(address, group, once)));
-      left = left.filter(({ answer }) => answer === undefined);
-    }
-    return requests.map(({ answer }) => answer as Answer);
+    const requests = names.map((name) => requestOf(name, commandsFor(Buffer.from(name.key, 'latin1'), name)));
+    return this.#run(requests, pipelineOf, once);
+  }
+
+  /** Like `ask`, but faster: the commands are the same for all keys. */
+  askEach(names: readonly KeyName[], ...commands: readonly KeyCommand[]): Promise<Answer[]> {
+    const requests = names.map((name) => requestOf(name, commands));
+    return this.#run(requests, (group) => pipelineWithKeys(group, commands), false);
   }
 
   close(): void {
@@ -188,19 +186,25 @@ export class DataSet {
     return this.#layout.nodes.find((node) => sameAddress(node, address)) ?? address;
   }
 
-  async #send(address: Address, requests: readonly Request[], once: boolean): Promise<void> {
-    const sent = [replication];
-    for (const { commands, importer } of requests) {
-      for (const command of commands) {
-        if (importer !== undefined) sent.push(asking);
-        sent.push(command);
-      }
+  async #run(requests: readonly Request[], encode: Encoder, once: boolean): Promise<Answer[]> {
+    for (let left = requests, hops = 0; left.length > 0; hops++) {
+      if (hops > maxRedirections) throw new ConnectionLost('The masters disagree about the owner of a slot.');
+      if (hops > 1) await delay(this.pool.clock, hops);
+      const groups = groupByPlace(
+        left,
+        ({ key, importer }) => importer ?? (this.of(keySlot(key)) as Address),
+      );
+      await allEnded(groups.map(([address, group]) => this.#send(address, group, encode, once)));
+      left = left.filter(({ answer }) => answer === undefined);
     }
-    sent.push(replication);
+    return requests.map(({ answer }) => answer as Answer);
+  }
+
+  async #send(address: Address, requests: readonly Request[], encode: Encoder, once: boolean): Promise<void> {
     const client = this.pool.at(address);
     const all = await client
       .in(requests[0]?.db ?? 0)
-      .pipeline(sent)
+      .pipeline(encode(requests))
       .catch((error: unknown) => {
         if (error instanceof NoSuchDatabase) return client.pipeline([replication]);
         throw error;
@@ -226,6 +230,10 @@ export class DataSet {
     request.importer = redirection.kind === 'ASK' ? this.#known(redirection.address) : undefined;
     if (redirection.kind === 'MOVED') this.learn(redirection);
   }
+}
+
+function requestOf({ db, key }: KeyName, commands: readonly Command[]): Request {
+  return { db, key, commands, importer: undefined, answer: undefined };
 }
 
 function isNotExecuted(reply: Reply): reply is ReplyError {

@@ -19,7 +19,7 @@ const maxReadBytes = 4_000_000;
 const assumedBytes = 40_000;
 
 export async function sizesOf(data: DataSet, names: readonly KeyName[]): Promise<SizedKey[]> {
-  const answers = await data.ask(names, (key) => [['MEMORY', 'USAGE', key]]);
+  const answers = await data.askEach(names, ['MEMORY', 'USAGE']);
   return names.map(({ db, key }, index) => {
     const size = answers[index]?.replies[0] ?? 0;
     return { db, key, bytes: typeof size === 'number' ? size : undefined };
@@ -43,7 +43,7 @@ export function portionsOf<Key extends SizedKey>(keys: readonly Key[], maxKeys =
 
 /** Those of the keys that do not exist. */
 export async function absentFrom(data: DataSet, names: readonly KeyName[]): Promise<KeyName[]> {
-  const answers = await data.ask(names, (key) => [['EXISTS', key]]);
+  const answers = await data.askEach(names, ['EXISTS']);
   return names.filter((_, index) => accepted(answers[index] as Answer, 'EXISTS')[0] !== 1);
 }
 
@@ -74,10 +74,7 @@ export async function askWithExpiry(
 ): Promise<Expiring[]> {
   const isAbsolute = data.shards.every(({ info }) => versionOf(info).major >= 7);
   const expiry = isAbsolute ? 'PEXPIRETIME' : 'PTTL';
-  const answers = await data.ask(names, (key) => [
-    [command, key],
-    [expiry, key],
-  ]);
+  const answers = await data.askEach(names, [command], [expiry]);
   const found = answers.map((answer): Expiring => {
     const [reply, time = -2] = accepted(answer, command, expiry);
     return { reply, expireAtMs: Number(time), moment: answer.moment };
