@@ -7,7 +7,7 @@ import { Crc64 } from './crc64.ts';
 import { decoderOf, type RdbValue, readObject } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
-import { readString } from './strings.ts';
+import { readBytes, readString } from './strings.ts';
 import { byteOfType, familyOfVersion, typeOfByte } from './version.ts';
 
 /** A value's type number, as in rdbTypes, and its encoded bytes. */
@@ -51,6 +51,7 @@ export function objectOfPayload(payload: Buffer): RawObject | undefined {
   };
 }
 
+const STRING = 0;
 const SET = 2;
 const HASH = 4;
 
@@ -67,12 +68,17 @@ export function decodeObject({ type, body }: RawObject): RdbValue {
 export function isSameObject(a: RawObject, b: RawObject, nowMs = 0): boolean {
   if (a.type === b.type && a.body.equals(b.body)) return true;
   try {
+    if (a.type === STRING && b.type === STRING) return bytesOf(a).equals(bytesOf(b));
     if (a.type === b.type && canonical(a) === canonical(b)) return true;
     return isDecoded(a) && isDecoded(b) && isSameValue(decodeObject(a), decodeObject(b), nowMs);
   } catch (error) {
     if (error instanceof BytesError) return false;
     throw error;
   }
+}
+
+function bytesOf({ body }: RawObject): Buffer {
+  return readBytes(new ByteReader(body));
 }
 
 function isDecoded({ type, body }: RawObject): boolean {
