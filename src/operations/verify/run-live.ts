@@ -1,6 +1,7 @@
 /** Compares two data sets that may be changing: a key differs only if it stays different for longer than a sync lags. */
 import { createHash } from 'node:crypto';
 import { delay } from '../../core/clock.ts';
+import { oneAhead } from '../../core/one-ahead.ts';
 import type { DataDifference } from '../../plan/reports.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { absentFrom, portionsOf, readKeys, type SizedKey, sizesOf } from '../../transfer/live/read-keys.ts';
@@ -34,15 +35,15 @@ export async function compareLive(
   const compare = async (keys: readonly (SizedKey & Partial<Suspect>)[]): Promise<Suspect[]> => {
     const differing: Suspect[] = [];
     for (const portion of portionsOf(keys, keysAtOnce)) {
-      const sides = await reading.patiently(() =>
+      const [onSource, onTarget] = await reading.patiently(() =>
         Promise.all([readKeys(source, portion), readKeys(target, portion)]),
       );
       const nowMs = Math.max(source.nowMs, target.nowMs);
       for (const [index, key] of portion.entries()) {
-        const states = sides.map((side): Entry | undefined => side[index]) as [Entry, Entry];
-        const kind = findings.differenceBetween(...states, nowMs);
+        const [from, to] = [onSource[index] as Entry, onTarget[index] as Entry];
+        const kind = findings.differenceBetween(from, to, nowMs);
         if (kind === undefined) continue;
-        const digests = states.map(digestOf);
+        const digests = [digestOf(from), digestOf(to)];
         const hasChanged = digests.map(
           (digest, side) => key.hasChanged?.[side] === true || digest !== (key.digests?.[side] ?? digest),
         );
@@ -71,13 +72,20 @@ export async function compareLive(
   const decide = async (): Promise<void> => {
     for (const key of await watch(await watch(suspects.splice(0)))) findings.addChanging(nameOfKey(key));
   };
-  for (const side of [source, target]) {
-    for await (const listed of reading.keysOf(side)) {
-      const names = side === source ? listed : await reading.patiently(() => absentFrom(source, listed));
-      findings.keys += names.length;
-      suspects.push(...(await compare(await reading.patiently(() => sizesOf(side, names)))));
-      if (suspects.length >= maxSuspects) await decide();
+  /** The keys of the source, then those that only the target has. */
+  async function* keysToCompare(): AsyncGenerator<SizedKey[], void> {
+    for (const side of [source, target]) {
+      for await (const listed of oneAhead(reading.keysOf(side))) {
+        const names = side === source ? listed : await reading.patiently(() => absentFrom(source, listed));
+        yield await reading.patiently(() => sizesOf(side, names));
+      }
     }
+  }
+  // Only names and sizes are read ahead: values may be large.
+  for await (const keys of oneAhead(keysToCompare())) {
+    findings.keys += keys.length;
+    suspects.push(...(await compare(keys)));
+    if (suspects.length >= maxSuspects) await decide();
   }
   await decide();
 }
