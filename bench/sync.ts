@@ -1,6 +1,7 @@
 /**
- * Measures restore and sync from a Redis 8.8 server to three masters of Valkey 9.1, with values of 100 bytes. The peer
- * is `redis-cli --pipe`, which sends prepared RESTORE commands to one master after the other, or to all at once.
+ * Measures restore, sync and verify from a Redis 8.8 server to three masters of Valkey 9.1, with values of 100 bytes.
+ * The peer is `redis-cli --pipe`, which sends prepared RESTORE commands to one master after the other, or to all at
+ * once.
  */
 
 import { appendFileSync, readFileSync } from 'node:fs';
@@ -51,25 +52,34 @@ async function copyRows(scene: Bench): Promise<Row[]> {
     () => trib(...syncWords(scene), '--once'),
   ];
   const times: number[][] = ways.map(() => []);
+  const verifyTimes: number[] = [];
   for (let round = 0; round < rounds; round++) {
     for (const [index, way] of ways.entries()) {
       await scene.target.flush();
       times[index]?.push(way());
-      if (round === 0) trib('verify', ...scene.words);
+      if (index === ways.length - 1) verifyTimes.push(trib('verify', ...scene.words));
+      else if (round === 0) trib('verify', ...scene.words);
     }
   }
-  const [inTurnMs = 0, atOnceMs = 0, ...ours] = times.map(median);
-  const peers = { 'redis-cli --pipe': inTurnMs, 'three of them at once': atOnceMs };
-  return ours.flatMap((oursMs, index) =>
-    Object.entries(peers).map(([peer, peerMs]) => ({
-      name: `${index === 0 ? 'restore' : 'sync --once'} of a million keys; ${peer}`,
-      ours: milliseconds(oursMs),
-      peer: milliseconds(peerMs),
-      figure: `${(oursMs / peerMs).toFixed(2)} x`,
-      goal: '<= 2 x',
-      met: oursMs <= 2 * peerMs,
-    })),
-  );
+  const [inTurnMs = 0, atOnceMs = 0, restoreMs = 0, syncMs = 0] = times.map(median);
+  const peers = Object.entries({ 'redis-cli --pipe': inTurnMs, 'three of them at once': atOnceMs });
+  return [
+    ...Object.entries({ restore: restoreMs, 'sync --once': syncMs }).flatMap(([command, oursMs]) =>
+      peers.map(([peer, peerMs]) => twiceRow(`${command} of a million keys; ${peer}`, oursMs, peerMs)),
+    ),
+    twiceRow('verify of a million keys; its copy by sync --once', median(verifyTimes), syncMs),
+  ];
+}
+
+function twiceRow(name: string, oursMs: number, peerMs: number): Row {
+  return {
+    name,
+    ours: milliseconds(oursMs),
+    peer: milliseconds(peerMs),
+    figure: `${(oursMs / peerMs).toFixed(2)} x`,
+    goal: '<= 2 x',
+    met: oursMs <= 2 * peerMs,
+  };
 }
 
 async function writeRestores({ source, target, dir }: Bench): Promise<void> {
