@@ -17,6 +17,8 @@ import { redis8Rows } from './redis8.ts';
 import { replicationRows } from './replication.ts';
 import { reshardRows } from './reshard.ts';
 import { sentinelRows } from './sentinel.ts';
+import { shareRows } from './share.ts';
+import { atomicShareRows, copyShareRows } from './share-others.ts';
 import { slowNetworkRows } from './slow-network.ts';
 import { createRow, startRows } from './start.ts';
 import { syncRows } from './sync.ts';
@@ -26,6 +28,9 @@ import { thousandNodeRows } from './thousand-nodes.ts';
 const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   reshard: reshardRows,
   pause: clientPauseRows,
+  share: shareRows,
+  'share-atomic': atomicShareRows,
+  'share-copy': copyShareRows,
   rebalance: rebalanceRows,
   atomic: atomicRows,
   redis8: redis8Rows,

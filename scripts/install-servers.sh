@@ -84,7 +84,7 @@ install_from_debian() {
   libraries=$(find "$home/root" -name '*.so*' -printf '%h\n' | sort -u | paste -sd:)
   # The server and the checker of RDB files are the same program; its name selects the function.
   ln -sf "$brand-check-rdb" "$home/root/usr/bin/$brand-server"
-  for program in server cli; do
+  for program in server cli benchmark; do
     printf '#!/bin/sh\nexec "%s" --library-path "%s" "%s" "$@"\n' \
       "$loader" "$libraries" "$home/root/usr/bin/$brand-$program" >"$home/bin/.$program"
     chmod +x "$home/bin/.$program"

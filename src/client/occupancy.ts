@@ -23,6 +23,11 @@ export class Occupancy {
     this.addWork(sentMs + this.#roundTripMs, repliedMs);
   }
 
+  /** Records work that a node does for trib without a request, such as an atomic migration. */
+  addMs(ms: number): void {
+    this.#totalMs += ms;
+  }
+
   /** Records work that has just ended, such as a MIGRATE of another node. Time that is counted already is left out. */
   addWork(fromMs: number, toMs: number): void {
     this.#totalMs += Math.max(0, toMs - Math.max(fromMs, this.#countedMs));

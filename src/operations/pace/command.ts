@@ -8,7 +8,7 @@ export class Pace extends TribCommand {
   static override group = { name: 'slots', position: 4 } as const;
   static override summary = 'Show, pause or throttle running slot moves.';
   static override description =
-    'Finds every trib that is changing the cluster, on any machine. Without flags it shows these jobs; with flags it changes how fast they move keys.\n\nOn the terminal of the job, keys do the same: p pauses and continues, + and - change the rate, > and < the maximum pause.\n\nAtomic migrations cannot be throttled: --pause only keeps new ones from starting.';
+    'Finds every trib that is changing the cluster, on any machine. Without flags it shows these jobs; with flags it changes how fast they move keys.\n\nOn the terminal of the job, keys do the same: p pauses and continues, + and - change the rate, > and < the maximum pause.\n\nAn atomic migration that has begun cannot be slowed down: --pause and --max-load apply between migrations.';
   static override usage = 'pace HOST:PORT';
   static override examples = [
     '<%= config.bin %> pace 127.0.0.1:7000',

@@ -13,6 +13,7 @@ export async function runVerify(
   words: readonly string[],
   flags: SyncFlags & {
     readonly 'max-lag'?: number | undefined;
+    readonly 'max-load'?: number | undefined;
     readonly 'ttl-tolerance'?: number | undefined;
   },
   openSession: (endpoints: readonly Endpoint[], source: Endpoint | undefined) => Promise<Session>,
@@ -21,7 +22,7 @@ export async function runVerify(
   const { from = '' } = flags;
   const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
   const given = isFolder ? undefined : await sourceOf(flags);
-  const limits = { maxLagMs: flags['max-lag'], ttlToleranceMs: flags['ttl-tolerance'] };
+  const limits = { maxLagMs: flags['max-lag'], ttlToleranceMs: flags['ttl-tolerance'], maxLoadPercent: flags['max-load'] };
   const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), ...limits };
   await play(await openSession(seeds, given?.source[0]), { output }, (options) =>
     verify({ ...options, ...request }),

@@ -2,7 +2,7 @@
 
 import { string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { consentGiven, milliseconds } from '../../cli/flags.ts';
+import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
 import { syncFlags } from '../../cli/sync-flags.ts';
 
 export class Verify extends TribCommand {
@@ -32,6 +32,7 @@ export class Verify extends TribCommand {
       min: 0,
       max: 3_600_000,
     }),
+    ...loadFlags,
     ...syncFlags,
     yes: consentGiven,
   };

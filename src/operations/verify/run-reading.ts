@@ -22,6 +22,8 @@ export class Reading {
     this.#sets = sets;
     this.#scope = scope;
     this.#access = access;
+    for (const data of sets)
+      data.beforeBatch = (master, commands) => access.pace?.throttle.giveWay(master, access.signal, commands);
     this.total = scope.countIn(sets.flatMap(({ shards }) => shards));
   }
 

@@ -1,6 +1,7 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
 import { pollFor } from '../../core/clock.ts';
 import { withTools } from '../../engine/with-tools.ts';
+import { defaultMoveOptions } from '../../plan/plan.ts';
 import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { channel } from '../../runtime/channel.ts';
@@ -46,10 +47,11 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
   return withTools(options, async function* (tools) {
     const startMs = tools.clock.monotonicMs();
     const { source, fromMaster, seeds } = options;
+    tools.pace.start({ ...defaultMoveOptions, maxLoadPercent: options.maxLoadPercent });
     const findings = new Findings(options.ttlToleranceMs ?? 0);
     try {
       yield* channel<TribEvent, void>((emit) => {
-        const access = { ...accessOf(tools, options), emit };
+        const access = { ...accessOf(tools, options), pace: tools.pace, emit };
         if ('dir' in source) return withBackup(source.dir, options, findings, access);
         const request = { source, fromMaster, target: seeds, scope: new Scope(options) };
         return withEnds(request, access, (ends) => withSource(ends, options, findings, access));

@@ -103,7 +103,7 @@ export class Job {
 }
 
 /** Limitations of a change during atomic migration. */
-export function notesForServers({ paused, keysPerSecond, maxPauseMs }: PaceChange): string[] {
+export function notesForServers({ paused, keysPerSecond, maxPauseMs, maxLoadPercent }: PaceChange): string[] {
   return [
     ...(paused === true
       ? [
@@ -113,5 +113,8 @@ export function notesForServers({ paused, keysPerSecond, maxPauseMs }: PaceChang
     ...(typeof keysPerSecond === 'number' || maxPauseMs !== undefined
       ? ['The servers migrate the slots atomically: --rate and --max-pause apply only to MIGRATE.']
       : []),
+    ...(maxLoadPercent === undefined
+      ? []
+      : ['The servers migrate the slots atomically: --max-load applies from the next migration.']),
   ];
 }

@@ -14,8 +14,6 @@ const busyDemand = 0.04;
 const memoryMs = 500;
 /** Lets a batch make up for a timer that was late. */
 const creditMs = 3;
-/** The longest rest, so that a job makes progress even after a request that hung. */
-const longestRestMs = 2000;
 /** A batch is paid for when its reply arrives. Until then, it holds the next back for this part of its likely turn. */
 const advance = 0.7;
 /** Weight of the latest batch in the estimate of the next. */
@@ -32,12 +30,19 @@ export interface Control {
   /** When the last batch was sent, and how long one usually occupies the master. */
   readonly sentMs: number;
   readonly batchMs: number;
+  /** Undefined unless a batch is being held back. */
+  readonly restingSinceMs?: number | undefined;
 }
 
 /** Without debts for the `ownMs` so far. */
 export function startControl(ownMs: number): Control {
   const never = Number.NEGATIVE_INFINITY;
   return { demands: [], ownMs, ownAtBatchMs: ownMs, paidMs: never, sentMs: never, batchMs: 0 };
+}
+
+/** Without debts for the time since the last decision. */
+export function withoutDebt(control: Control, ownMs: number): Control {
+  return { ...control, ownMs, ownAtBatchMs: ownMs };
 }
 
 export function withDemand(control: Control, atMs: number, demand: number): Control {
@@ -61,17 +66,26 @@ export interface Decision {
   readonly restMs: number;
 }
 
+export interface Limits {
+  readonly maxLoad: number;
+  /** So that a job makes progress even after a request that hung. */
+  readonly longestRestMs: number;
+}
+
 /** For a batch that is ready. `ownMs`: how long trib has occupied the master in total. */
-export function decide(before: Control, nowMs: number, ownMs: number, maxLoad: number): Decision {
+export function decide(before: Control, nowMs: number, ownMs: number, { maxLoad, longestRestMs }: Limits): Decision {
   const share = shareOf(before, maxLoad);
   const usedMs = ownMs - before.ownMs;
   const owedMs = Math.max(before.paidMs, nowMs - usedMs - creditMs) + usedMs / share;
   const paidMs = share === 1 ? nowMs : Math.min(owedMs, nowMs + longestRestMs);
   const heldMs = share === 1 ? nowMs : before.sentMs + (advance * before.batchMs) / share;
-  const dueMs = Math.min(Math.max(paidMs, heldMs), before.sentMs + longestRestMs);
-  if (dueMs > nowMs) return { control: { ...before, ownMs, paidMs }, restMs: dueMs - nowMs };
+  // Requests beside the batches add to the debt during a rest, but must not prolong it for ever.
+  const restingSinceMs = before.restingSinceMs ?? nowMs;
+  const dueMs = Math.min(Math.max(paidMs, heldMs), restingSinceMs + longestRestMs);
+  if (dueMs > nowMs) return { control: { ...before, ownMs, paidMs, restingSinceMs }, restMs: dueMs - nowMs };
   // One batch that took very long must not hold back many.
   const latestMs = Math.min(ownMs - before.ownAtBatchMs, 2 * before.batchMs + 1);
   const batchMs = before.batchMs + (latestMs - before.batchMs) * latestWeight;
-  return { control: { ...before, ownMs, ownAtBatchMs: ownMs, paidMs, sentMs: nowMs, batchMs }, restMs: 0 };
+  const sent = { ownAtBatchMs: ownMs, sentMs: nowMs, batchMs, restingSinceMs: undefined };
+  return { control: { ...before, ownMs, paidMs, ...sent }, restMs: 0 };
 }

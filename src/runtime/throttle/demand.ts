@@ -9,6 +9,7 @@ const notOfApplications: ReadonlySet<string> = new Set(
   [
     'acl asking auth client cluster command config dbsize debug dump exec function hello info latency memory migrate',
     'multi pexpiretime psync pttl pubsub randomkey replconf restore restore-asking select slowlog sync time',
+    'unlink unwatch watch',
   ].flatMap((line) => line.split(' ')),
 );
 
@@ -19,7 +20,7 @@ const requestMs = 0.01;
  * Milliseconds between two replies to INFO commandstats. Refused commands count, since a redirected client waits too.
  * `own`: further commands that trib sends to this master, in lower case.
  */
-export function othersMs(before: InfoFields, after: InfoFields, own: ReadonlySet<string>): number {
+export function othersMs(before: InfoFields, after: InfoFields, own: { has(command: string): boolean }): number {
   let sum = 0;
   for (const [field, text] of after) {
     const earlier = before.get(field);

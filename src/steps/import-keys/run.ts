@@ -70,6 +70,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
       const client = sources.at(step.source, 'scan').in(database);
       let cursor = '0';
       do {
+        await context.pace?.throttle.giveWay(client, context.signal, ['SCAN']);
         const reply = await client.demand(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
         const [next, found] = Array.isArray(reply) ? reply : [];
         cursor = String(next ?? '0');

@@ -28,6 +28,12 @@ import type { Ends, Stages } from './ends.ts';
  * cancelled migration starts again from the beginning.
  */
 const bytesAtOnce = 2 ** 30;
+/**
+ * trib can only give way between migrations, so those of a busy master are short. But each begins with a fork, which takes
+ * longer the more data the source has.
+ */
+const leastBytesAtOnce = 2 ** 24;
+const mostMigrationsOfData = 128;
 /** Gossip informs a target about the owner of the slots within this time. */
 const gossipMs = 5000;
 const gossipPauseMs = 50;
@@ -54,7 +60,8 @@ export async function moveAtomically(
   context: StepContext,
 ): Promise<'done' | MoveSlots> {
   const { source, target } = ends;
-  const keys = await keysOf(ends, slots, context);
+  const throttle = context.pace?.throttle;
+  const [keys] = await Promise.all([keysOf(ends, slots, context), throttle?.measure([source, target])]);
   const mover = new AtomicMover(dialect, ends, context, sum(keys.values()));
   const left = new SlotSet(slots);
   const finish = async (migration: SlotMigration): Promise<void> => {
@@ -74,16 +81,23 @@ export async function moveAtomically(
     else await endMigrationElsewhere(ends, mover, migration);
   }
   await mover.untilTargetIsClean(left);
-  const bytesOfKey = await averageBytes(source);
+  const { dataBytes, bytesOfKey } = await askSizes(source);
+  const bytesOf = (slot: number): number => (keys.get(slot) ?? 0) * bytesOfKey;
+  const busyBytes = Math.max(leastBytesAtOnce, dataBytes / mostMigrationsOfData);
   const guard = sum(keys.values()) > 0 ? context.guards?.of(target.address) : undefined;
   const caller = { ...context, lost: ends.lost };
   await guard?.settle(caller);
   while (left.size > 0) {
-    await context.pace?.untilContinued(context.signal);
+    do await throttle?.beforeMigration([source, target], context.signal);
+    while (await context.pace?.untilContinued(context.signal));
     if (context.signal?.aborted === true) break;
-    const portion = firstPortion(left, (slot) => (keys.get(slot) ?? 0) * bytesOfKey);
-    const migrate = (): Promise<void> =>
+    const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
+    const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers));
+    const run = (): Promise<void> =>
       whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion))));
+    // A small migration mostly waits for timers of the servers.
+    const weight = Math.min(1, sum(portion.map(bytesOf)) / leastBytesAtOnce);
+    const migrate = (): Promise<void> => throttle?.duringMigration([source, target], weight, run) ?? run();
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
     await guard?.settle(caller);
     if (guard?.overflow !== undefined) throw guard.overflow;
@@ -124,7 +138,7 @@ async function keysOf(
   return new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
 }
 
-async function averageBytes(source: NodeClient): Promise<number> {
+async function askSizes(source: NodeClient): Promise<{ dataBytes: number; bytesOfKey: number }> {
   const [memory, keyspace] = await source.demandAll(
     [
       ['INFO', 'memory'],
@@ -132,17 +146,17 @@ async function averageBytes(source: NodeClient): Promise<number> {
     ],
     { repeatable: true },
   );
-  const bytes = infoNumber(parseInfo(String(memory)), 'used_memory_dataset') ?? 0;
-  return bytes / Math.max(1, infoKeyCount(parseInfo(String(keyspace))));
+  const dataBytes = infoNumber(parseInfo(String(memory)), 'used_memory_dataset') ?? 0;
+  return { dataBytes, bytesOfKey: dataBytes / Math.max(1, infoKeyCount(parseInfo(String(keyspace)))) };
 }
 
 /** The first slots for one migration, at least one. */
-function firstPortion(slots: Iterable<number>, bytesOf: (slot: number) => number): number[] {
+function firstPortion(slots: Iterable<number>, bytesOf: (slot: number) => number, maxBytes: number): number[] {
   const portion: number[] = [];
   let bytes = 0;
   for (const slot of slots) {
     bytes += bytesOf(slot);
-    if (portion.length > 0 && bytes > bytesAtOnce) break;
+    if (portion.length > 0 && bytes > maxBytes) break;
     portion.push(slot);
   }
   return portion;

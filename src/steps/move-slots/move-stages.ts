@@ -146,8 +146,9 @@ async function moveEmptySlots(
   let next = 0;
   const moveBatches = async (): Promise<void> => {
     while (next < slots.length) {
+      for (const end of [ends.source, ends.target]) await context.pace?.throttle.giveWay(end, context.signal);
       await context.pace?.untilContinued(context.signal);
-      if (context.signal?.aborted === true) return;
+      if (context.signal?.aborted === true || next === slots.length) return;
       const batch = slots.slice(next, next + emptyBatchSlots);
       next += batch.length;
       await closer.ready();

@@ -121,7 +121,8 @@ class SlotStream {
 
   async #drain(slot: ReadySlot): Promise<void> {
     try {
-      this.#addDrained(slot, await this.#drainer.drain(slot.slot, slot.known));
+      this.#count(slot, await this.#drainer.drain(slot.slot, slot.known));
+      this.#drained.push(unlisted(slot));
     } catch (error) {
       this.#release(slot);
       if (error instanceof StuckSlot) this.#stuck.push(error);
@@ -137,20 +138,20 @@ class SlotStream {
       slots.push(this.#ready.shift() as ReadySlot);
       smalls.push(next);
     }
-    const moved = await this.#drainer.drainSmall(smalls).catch((error: unknown): SmallSlot[] => {
-      this.#fail(error);
-      return [];
-    });
+    const moved = new Map<SmallSlot | undefined, number>();
+    await this.#drainer
+      .drainSmall(smalls, (small, count) => moved.set(small, count))
+      .catch((error: unknown) => this.#fail(error));
     for (const slot of slots) {
-      if (slot.small !== undefined && moved.includes(slot.small))
-        this.#addDrained(slot, slot.small.keys.length);
+      const count = moved.get(slot.small) ?? 0;
+      this.#count(slot, count);
+      if (count === slot.small?.keys.length) this.#drained.push(unlisted(slot));
       else this.#ready.unshift(unlisted(slot));
     }
   }
 
-  #addDrained(slot: ReadySlot, keys: number): void {
-    this.#keysMoved.set(slot.slot, (this.#keysMoved.get(slot.slot) ?? 0) + keys);
-    this.#drained.push(unlisted(slot));
+  #count({ slot }: ReadySlot, keys: number): void {
+    this.#keysMoved.set(slot, (this.#keysMoved.get(slot) ?? 0) + keys);
   }
 
   /** The next open slot; undefined if all are done or no more may be started. */

@@ -92,8 +92,9 @@ class Restoring {
   }
 
   async #readFile({ file }: VerifiedFile): Promise<void> {
-    const { clock } = this.#context;
+    const { clock, pace, signal } = this.#context;
     for await (const items of readItems(file)) {
+      await pace?.pass(items.length, signal);
       const nowMs = clock.nowMs();
       if (this.#ends) return;
       for (const item of items) {

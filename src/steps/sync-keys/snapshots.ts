@@ -25,6 +25,8 @@ import type { LargeKeys } from './large-keys.ts';
 const minKeys = 1000;
 const shardsAtOnce = 6;
 const silenceMs = 20_000;
+/** What a key of a snapshot costs a host. trib cannot measure that: it sends no request for it. */
+const cost = { keyMs: 0.005, bytesPerMs: 200_000 };
 const streamTypes = new Set([...rdbTypes].flatMap(([type, { name }]) => (name === 'stream' ? [type] : [])));
 
 export interface Snapshotting extends Ends {
@@ -68,10 +70,19 @@ async function copyShard(shard: Shard, node: Address, slots: SlotSet, parts: Sna
       // Masters do not replicate all of a consumer group: some delivery counts and read counters differ.
       (isReplica && streamTypes.has(key.object.type) ? fromMaster : entries).push(key);
     }
+    if (!isReplica) await giveWay(keys, node, parts);
     await context.pace?.pass(entries.length, context.signal);
     await copier.copy([...fromMaster, ...(await copier.write(entries))]);
   }
   return true;
+}
+
+/** The fork of a master writes its snapshot only as fast as trib reads it. */
+async function giveWay(keys: readonly RdbKey[], node: Address, { source, context }: Snapshotting): Promise<void> {
+  const master = source.pool.at(node);
+  const bytes = keys.reduce((sum, { object }) => sum + object.body.length, 0);
+  master.occupancy.addMs(keys.length * cost.keyMs + bytes / cost.bytesPerMs);
+  await context.pace?.throttle.giveWay(master, context.signal);
 }
 
 /** Ends with undefined if the snapshot fails. */

@@ -84,6 +84,9 @@ export class Syncer {
     if (step.readsStream)
       this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
+    for (const data of [ends.source, ends.target])
+      data.beforeBatch = (master, commands) =>
+        this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
     ends.source.onRead = (position) => this.#feeds?.noteRead(position);
   }
 
@@ -165,7 +168,9 @@ export class Syncer {
     const copier = new Copier({ ...parts, beforeWrite: () => this.#save() }, context);
     try {
       if (copiesFunctions) await this.#copyFunctions();
-      await this.#update(names, copier);
+      // Changes are never held back for other clients: a sync that cannot keep up with them never ends.
+      const update = (): Promise<void> => this.#update(names, copier);
+      await (context.pace?.throttle.suspended(update) ?? update());
       await this.#presentPass()?.advance({
         ...this.ends,
         feeds: this.#feeds,

@@ -7,7 +7,7 @@ import {
   type Reply,
   ReplyError,
 } from '../../client/command.ts';
-import { NoSuchDatabase } from '../../client/node-client.ts';
+import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
@@ -60,6 +60,9 @@ export class DataSet {
   clockAheadMs = 0;
   /** Called before the replies of a master are used. May throw. */
   onRead: (position: Position) => void = () => {};
+
+  /** Awaited before keys are listed, read or written on a master, with the names of the commands. */
+  beforeBatch: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
 
   private constructor(pool: ClientPool, find: Finder) {
     this.pool = pool;
@@ -202,6 +205,7 @@ export class DataSet {
 
   async #send(address: Address, requests: readonly Request[], encode: Encoder, once: boolean): Promise<void> {
     const client = this.pool.at(address);
+    await this.beforeBatch(client, namesIn(requests));
     const all = await client
       .in(requests[0]?.db ?? 0)
       .pipeline(encode(requests))
@@ -234,6 +238,16 @@ export class DataSet {
 
 function requestOf({ db, key }: KeyName, commands: readonly Command[]): Request {
   return { db, key, commands, importer: undefined, answer: undefined };
+}
+
+function namesIn(requests: readonly Request[]): Set<string> {
+  const names = new Set<string>();
+  let previous: readonly Command[] | undefined;
+  for (const { commands } of requests) {
+    if (commands !== previous) for (const [name] of commands) names.add(String(name));
+    previous = commands;
+  }
+  return names;
 }
 
 function isNotExecuted(reply: Reply): reply is ReplyError {

@@ -96,6 +96,7 @@ export class KeyLister {
       ...(match === undefined ? [] : ['MATCH', match]),
     ];
     const client = this.#data.pool.at(shard.address).in(db);
+    await this.#data.beforeBatch(client, ['SCAN']);
     const [reply, info] = await client.pipeline([command, ['INFO', 'replication']]);
     if (reply instanceof ReplyError && !isRefusedForNow(reply.message))
       throw refusal(shard.address, command, reply);

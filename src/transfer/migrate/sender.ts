@@ -134,7 +134,7 @@ export class Sender {
   #pauseFor(source: NodeClient, target: NodeClient): number {
     const { pace, moveOptions } = this.#context;
     const { maxPauseMs } = pace ?? moveOptions;
-    if ([source, target].some((end) => pace?.throttle.givesWayTo(end)))
+    if (pace !== undefined && pace.throttle.shareOn([source, target]) < 1)
       return Math.min(maxPauseMs, busyPauseMs);
     // With shorter commands, a distant source would mostly wait for trib.
     return Math.max(maxPauseMs, source.occupancy.roundTripMs);
@@ -167,6 +167,6 @@ export class Sender {
     const keys = Math.ceil(turn.keys / turn.commands);
     const commandMs = (turn.endMs - turn.startMs) / turn.commands;
     this.#size.learn(keys, commandMs * turn.requests, commandMs);
-    this.#guard.learn(keys, commandMs * turn.requests);
+    this.#guard.learn(keys, commandMs * Math.max(turn.requests, turn.commands / turn.requests));
   }
 }

@@ -90,23 +90,34 @@ export class SlotDrainer {
   }
 
   /**
-   * Moves the keys of several slots in one round trip, which takes a fraction of the processor time of one for each.
-   * Returns the slots whose keys have moved. The others need `drain`, which finds out why. Throws a TribError.
+   * Moves the keys of several slots in one round trip, which takes less processor time than one for each. Calls `onMoved`
+   * with the number of moved keys. A slot of which not all have moved needs `drain`. Throws a TribError.
    */
-  async drainSmall(slots: readonly SmallSlot[]): Promise<SmallSlot[]> {
-    const { moveOptions, pace, signal, emit } = this.#context;
+  async drainSmall(slots: readonly SmallSlot[], onMoved: (small: SmallSlot, keys: number) => void): Promise<void> {
+    const { moveOptions, pace, signal, emit, clock } = this.#context;
+    const report = (small: SmallSlot, keys: number): void => {
+      if (keys > 0) emit({ type: 'keys-moved', slot: small.slot, keys });
+      onMoved(small, keys);
+    };
     try {
       const batches = slots.map(({ keys }) => keys);
       const all = ([] as Buffer[]).concat(...batches);
-      if ((await this.#guard.fit(all)).now.length < all.length) return [];
+      if ((await this.#guard.fit(all)).now.length < all.length) return;
       await pace?.pass(all.length, signal);
       const replies = await this.#send(0, batches, moveOptions.replace);
-      const moved = slots.filter((_, index) => String(replies[index]) === 'OK');
-      for (const small of moved) emit({ type: 'keys-moved', slot: small.slot, keys: small.keys.length });
-      return moved;
+      const refused: [SmallSlot, ReplyError][] = [];
+      for (const [index, small] of slots.entries()) {
+        const reply = replies[index] ?? null;
+        if (reply instanceof ReplyError) refused.push([small, reply]);
+        else if (this.#judge(reply) === 'moved') report(small, small.keys.length);
+      }
+      for (const [small, reply] of refused) {
+        // This throws unless the target has some of the keys already.
+        this.#judge(reply);
+        report(small, small.keys.length - (await this.#settleCopies({ ...small, database: 0 })).length);
+      }
     } catch (error) {
-      await this.#pauseFor(error, new Patience(this.#context.clock));
-      return [];
+      await this.#pauseFor(error, new Patience(clock));
     }
   }
 

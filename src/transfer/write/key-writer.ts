@@ -27,6 +27,8 @@ export class KeyWriter {
   readonly #owners: Destination['owners'];
   readonly #sender: KeySender;
   readonly #lanes = new Map<Address | undefined, Lane>();
+  /** The masters that have got a batch since the last `drain`. */
+  readonly #served = new Set<Address>();
   #runningBytes = 0;
   #failure: { readonly reason: unknown } | undefined;
 
@@ -47,11 +49,16 @@ export class KeyWriter {
     lane.bytes += bytesOf(entry);
     if (lane.waiting.length < lane.maxKeys && lane.bytes < batchBytes) return true;
     this.#dispatch(lane);
+    if (lane.owner !== undefined) this.#served.add(lane.owner);
     return false;
   }
 
-  /** Resolves when there is room for more. Throws the error of an earlier batch. */
+  /** Gives way to other clients, and resolves when there is room for more. Throws the error of an earlier batch. */
   async drain(): Promise<void> {
+    const { pace, pool, signal } = this.#context;
+    const served = [...this.#served];
+    this.#served.clear();
+    for (const master of served) await pace?.throttle.giveWay(pool.at(master), signal);
     for (const { running } of this.#lanes.values())
       while (running.size >= (this.#runningBytes > maxRunningBytes ? 1 : batchesAtOnce))
         await Promise.race(running);

@@ -1,0 +1,156 @@
+/** Measures the demand of other clients on one master, and holds trib's batches for it back (controller.ts). */
+import type { NodeClient } from '../../client/node-client.ts';
+import { type Clock, delay, within } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { type Control, decide, shareOf, startControl, withDemand, withoutDebt } from './controller.ts';
+import { othersMs } from './demand.ts';
+
+const sampleEveryMs = 100;
+/** At the start and while the share is falling, since clients wait until it is right. */
+const sampleSoonMs = 20;
+/** A measurement may be this old, and may take this long: a master that hangs must not delay its failover. */
+const measureWithinMs = 500;
+/** A master that has had no batch for this long is no longer part of the work. */
+const forgetAfterMs = 2500;
+/** After this time, a command that trib has stopped sending counts as demand again. */
+const ownForMs = 5000;
+
+export interface Watcher {
+  readonly clock: Clock;
+  /** The largest share of a busy master's time, from 0 to 1. */
+  maxLoad(): number;
+  onSample(): void;
+}
+
+export class WatchedMaster {
+  readonly client: NodeClient;
+  readonly #watcher: Watcher;
+  /** Commands that trib has sent and that applications use too, with the last time. */
+  readonly #own = new Map<string, number>();
+  #control: Control;
+  #sample: { readonly atMs: number; readonly statistics: InfoFields } | undefined;
+  #sampling: Promise<void> | undefined;
+  #nextSampleMs = 0;
+  #measuredMs = Number.NEGATIVE_INFINITY;
+  #usedMs = 0;
+  /** Atomic migrations in progress. The statistics of a target count their commands like those of clients. */
+  #migrations = 0;
+  /** The last of the batches that wait; they go in their order. */
+  #queue: Promise<void> | undefined;
+
+  constructor(client: NodeClient, watcher: Watcher) {
+    this.client = client.beside('load');
+    this.#watcher = watcher;
+    this.#control = startControl(client.occupancy.totalMs);
+  }
+
+  /** The share of its time that trib takes. */
+  get share(): number {
+    return shareOf(this.#control, this.#watcher.maxLoad());
+  }
+
+  get isInUse(): boolean {
+    return this.#migrations > 0 || this.#nowMs - this.#usedMs < forgetAfterMs;
+  }
+
+  noteOwn(commands: Iterable<string>): void {
+    for (const command of commands) this.#own.set(command.toLowerCase(), this.#nowMs);
+  }
+
+  forgiveDebt(): void {
+    this.#control = withoutDebt(this.#control, this.client.occupancy.totalMs);
+  }
+
+  /** Resolves when the master may get a batch, or the operator interrupts. */
+  async admit(signal: AbortSignal | undefined, longestRestMs: number): Promise<void> {
+    if (this.#queue === undefined && this.#restMs(longestRestMs) === 0) return;
+    const turn = this.#rest(this.#queue, signal, longestRestMs);
+    this.#queue = turn;
+    await turn;
+    if (this.#queue === turn) this.#queue = undefined;
+  }
+
+  /** Resolves when the demand is known as well as it can be. */
+  async measure(): Promise<void> {
+    this.#usedMs = this.#nowMs;
+    if (this.#usedMs - this.#measuredMs < measureWithinMs || this.#migrations > 0) return;
+    const { clock } = this.#watcher;
+    const twice = async (): Promise<void> => {
+      await this.#takeSample();
+      await delay(clock, sampleSoonMs);
+      await this.#takeSample();
+    };
+    await within(clock, measureWithinMs, twice());
+  }
+
+  /** `weight`: the part of the time that counts as trib's, from 0 to 1. */
+  async duringMigration<T>(weight: number, migrate: () => Promise<T>): Promise<T> {
+    const startMs = this.#nowMs;
+    this.#migrations++;
+    try {
+      return await migrate();
+    } finally {
+      this.#migrations--;
+      this.#usedMs = this.#nowMs;
+      this.client.occupancy.addMs(weight * (this.#usedMs - startMs));
+      this.#sample = undefined;
+      this.#measuredMs = Number.NEGATIVE_INFINITY;
+    }
+  }
+
+  get #nowMs(): number {
+    return this.#watcher.clock.monotonicMs();
+  }
+
+  async #rest(earlier: Promise<void> | undefined, signal: AbortSignal | undefined, longestRestMs: number) {
+    await earlier;
+    while (signal?.aborted !== true) {
+      const restMs = this.#restMs(longestRestMs);
+      if (restMs === 0) return;
+      await delay(this.#watcher.clock, Math.min(Math.ceil(restMs), sampleEveryMs));
+    }
+  }
+
+  /** A result of 0 counts as a batch that was sent. */
+  #restMs(longestRestMs: number): number {
+    const nowMs = this.#nowMs;
+    this.#usedMs = nowMs;
+    if (nowMs >= this.#nextSampleMs) void this.#takeSample();
+    const limits = { maxLoad: this.#watcher.maxLoad(), longestRestMs };
+    const { control, restMs } = decide(this.#control, nowMs, this.client.occupancy.totalMs, limits);
+    this.#control = control;
+    return restMs;
+  }
+
+  /** A master that does not answer keeps its share: the work itself deals with the failure. */
+  #takeSample(): Promise<void> {
+    this.#sampling ??= this.client
+      .pipeline([['INFO', 'commandstats']])
+      .catch((error: unknown) => {
+        if (error instanceof TribError) return [];
+        throw error;
+      })
+      .then(([reply]) => {
+        this.#sampling = undefined;
+        this.#nextSampleMs = this.#nowMs + sampleEveryMs;
+        if (Buffer.isBuffer(reply) && this.#migrations === 0) this.#add(parseInfo(reply.toString()));
+      });
+    return this.#sampling;
+  }
+
+  #add(statistics: InfoFields): void {
+    const [before, share, atMs] = [this.#sample, this.share, this.#nowMs];
+    this.#sample = { atMs, statistics };
+    if (before !== undefined) {
+      // A few commands in a short period are not a load.
+      const periodMs = Math.max(atMs - before.atMs, sampleEveryMs);
+      const demand = othersMs(before.statistics, statistics, this.#own) / periodMs;
+      this.#control = withDemand(this.#control, atMs, demand);
+      this.#measuredMs = atMs;
+      for (const [command, sentMs] of this.#own) if (sentMs < atMs - ownForMs) this.#own.delete(command);
+    }
+    if (before === undefined || this.share < share) this.#nextSampleMs = atMs + sampleSoonMs;
+    this.#watcher.onSample();
+  }
+}
