@@ -32,7 +32,9 @@ function wordsOf({ port, key, words = [], seconds = 2 }: Application): string[] 
 
 export async function serve(application: Application): Promise<Served> {
   if (!existsSync(benchmark))
-    throw new Error(`${benchmark} is missing. Delete the folder valkey-9, and run scripts/install-servers.sh.`);
+    throw new Error(
+      `${benchmark} is missing. Delete the folder valkey-9, and run scripts/install-servers.sh.`,
+    );
   const { code, stdout, stderr } = await run(benchmark, wordsOf(application));
   if (code !== 0) throw new Error(stderr);
   const [names = [], values = []] = stdout

@@ -7,7 +7,15 @@ import { type RunningProgram, startTrib } from '../test/helpers/programs/running
 import { countKeys, type LiveCluster, startCluster } from '../test/helpers/servers/clusters.ts';
 import type { TestEngine } from '../test/helpers/servers/engines.ts';
 import { startStandalone } from '../test/helpers/servers/standalone.ts';
-import { type Application, aloneText, type Beside, besideText, medianOf, serve, serveBeside } from './application.ts';
+import {
+  type Application,
+  aloneText,
+  type Beside,
+  besideText,
+  medianOf,
+  serve,
+  serveBeside,
+} from './application.ts';
 import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
 import { type Row, timeCommand } from './measure.ts';
 
@@ -76,15 +84,27 @@ async function atomicRows(engine: TestEngine): Promise<Row[]> {
   try {
     const [source = '', target = ''] = cluster.addresses;
     await fillSlots(cluster.ports[0] ?? 0, filling);
-    const moveTo = (to: string): string[] => ['reshard', source, '--range', `0-${filling.slots - 1}`, '--to', to];
+    const moveTo = (to: string): string[] => [
+      'reshard',
+      source,
+      '--range',
+      `0-${filling.slots - 1}`,
+      '--to',
+      to,
+    ];
     // DBSIZE leaves out the keys of slots that are being imported.
     const megabytesOn = async (index: number): Promise<number> =>
-      Math.floor(Number(/^used_memory:(\d+)/m.exec(String(await cluster.call(index, 'INFO', 'memory')))?.[1]) / 1e6);
+      Math.floor(
+        Number(/^used_memory:(\d+)/m.exec(String(await cluster.call(index, 'INFO', 'memory')))?.[1]) / 1e6,
+      );
     const keysPerMegabyte = (filling.slots * filling.keysEach) / (await megabytesOn(0));
     const rows = await rowsOf({
       name: `atomic reshard on ${engine}`,
       words: [...moveTo(target), '--engine', 'atomic', '--events'],
-      applications: { source: { ...applicationOn(cluster, 0), seconds }, target: { ...applicationOn(cluster, 1), seconds } },
+      applications: {
+        source: { ...applicationOn(cluster, 0), seconds },
+        target: { ...applicationOn(cluster, 1), seconds },
+      },
       done: async () => (await megabytesOn(1)) * keysPerMegabyte,
       async undo() {
         await untilAgreed(cluster.ports);
@@ -111,10 +131,18 @@ export async function copyShareRows(): Promise<Row[]> {
     const sync = ['sync', ...ends, '--once', '--replace-target', '--state-dir', cluster.dir];
     const target = applicationOn(cluster, 0);
     const applications = { source: { port: server.port, key: 'key:0' }, target };
-    const copying = { done: () => countKeys(cluster), undo: async () => trib('call', seed, '--masters', 'flushall') };
+    const copying = {
+      done: () => countKeys(cluster),
+      undo: async () => trib('call', seed, '--masters', 'flushall'),
+    };
     const rows = [
       ...(await rowsOf({ name: 'import', words: ['import', ...ends, '--copy'], applications, ...copying })),
-      ...(await rowsOf({ name: 'restore', words: ['restore', String(dir), seed], applications: { target }, ...copying })),
+      ...(await rowsOf({
+        name: 'restore',
+        words: ['restore', String(dir), seed],
+        applications: { target },
+        ...copying,
+      })),
       ...(await rowsOf({ name: 'sync', words: sync, applications, ...copying })),
     ];
     trib(...sync, '--yes');

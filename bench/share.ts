@@ -1,8 +1,17 @@
 /** Measures what an application on the source keeps during a reshard with MIGRATE, beside trib and beside redis-cli. */
-import { startProgram, startTrib } from '../test/helpers/programs/running-program.ts';
+
 import { slotTags } from '../test/helpers/data/slot-tags.ts';
+import { startProgram, startTrib } from '../test/helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../test/helpers/servers/clusters.ts';
-import { type Application, aloneText, type Beside, besideText, medianOf, serve, serveBeside } from './application.ts';
+import {
+  type Application,
+  aloneText,
+  type Beside,
+  besideText,
+  medianOf,
+  serve,
+  serveBeside,
+} from './application.ts';
 import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
 import { type Row, rounds, timeCommand } from './measure.ts';
 

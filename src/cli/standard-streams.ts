@@ -35,6 +35,9 @@ function recordFileErrors(stdout: Writable): void {
     }
     done();
   };
+  // Without this, each of the lines that a corked stream has collected takes a system call.
+  stdout._writev = (parts, done) =>
+    stdout._write(Buffer.concat(parts.map(({ chunk }) => chunk)), 'binary', done);
 }
 
 /** Lost output no longer fails the command: a script must not repeat a change because its log is incomplete. */

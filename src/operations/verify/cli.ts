@@ -22,7 +22,11 @@ export async function runVerify(
   const { from = '' } = flags;
   const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
   const given = isFolder ? undefined : await sourceOf(flags);
-  const limits = { maxLagMs: flags['max-lag'], ttlToleranceMs: flags['ttl-tolerance'], maxLoadPercent: flags['max-load'] };
+  const limits = {
+    maxLagMs: flags['max-lag'],
+    ttlToleranceMs: flags['ttl-tolerance'],
+    maxLoadPercent: flags['max-load'],
+  };
   const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), ...limits };
   await play(await openSession(seeds, given?.source[0]), { output }, (options) =>
     verify({ ...options, ...request }),

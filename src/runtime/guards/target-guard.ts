@@ -90,6 +90,12 @@ export class TargetGuard {
     return this.#maxPendingKeys / batchesPerLimit;
   }
 
+  get isLookDue(): boolean {
+    return (
+      this.#nowMs - this.#lookedMs > this.#lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2
+    );
+  }
+
   /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
   get inFlight(): { readonly batches: readonly Pending[]; readonly replicationId: string | undefined } {
     return { batches: this.#pending, replicationId: this.#info?.get('master_replid') };
@@ -128,10 +134,8 @@ export class TargetGuard {
     } finally {
       pending.isSent = true;
       this.#keysSinceLook += count;
-      const isDue =
-        this.#nowMs - this.#lookedMs > this.#lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2;
       // If it fails, the next batch has to wait for a look, and gets the error.
-      if (isDue) this.look().catch(() => {});
+      if (this.isLookDue) this.look().catch(() => {});
     }
   }
 

@@ -73,7 +73,12 @@ export interface Limits {
 }
 
 /** For a batch that is ready. `ownMs`: how long trib has occupied the master in total. */
-export function decide(before: Control, nowMs: number, ownMs: number, { maxLoad, longestRestMs }: Limits): Decision {
+export function decide(
+  before: Control,
+  nowMs: number,
+  ownMs: number,
+  { maxLoad, longestRestMs }: Limits,
+): Decision {
   const share = shareOf(before, maxLoad);
   const usedMs = ownMs - before.ownMs;
   const owedMs = Math.max(before.paidMs, nowMs - usedMs - creditMs) + usedMs / share;

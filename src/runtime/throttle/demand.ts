@@ -20,7 +20,11 @@ const requestMs = 0.01;
  * Milliseconds between two replies to INFO commandstats. Refused commands count, since a redirected client waits too.
  * `own`: further commands that trib sends to this master, in lower case.
  */
-export function othersMs(before: InfoFields, after: InfoFields, own: { has(command: string): boolean }): number {
+export function othersMs(
+  before: InfoFields,
+  after: InfoFields,
+  own: { has(command: string): boolean },
+): number {
   let sum = 0;
   for (const [field, text] of after) {
     const earlier = before.get(field);

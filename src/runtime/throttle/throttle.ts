@@ -37,7 +37,11 @@ export class Throttle {
    * Waits until the master may get a batch, or the operator interrupts. `commands`: those of the batch, unless they are
    * known as trib's (demand.ts).
    */
-  async giveWay(client: NodeClient, signal: AbortSignal | undefined, commands: Iterable<string> = []): Promise<void> {
+  async giveWay(
+    client: NodeClient,
+    signal: AbortSignal | undefined,
+    commands: Iterable<string> = [],
+  ): Promise<void> {
     const master = this.#masterOf(client);
     master.noteOwn(commands);
     if (!this.#isSuspended) await master.admit(signal, longestRestMs);
@@ -45,7 +49,8 @@ export class Throttle {
 
   /** Resolves when the demand on the masters is known, which may take 20 ms. */
   async measure(masters: readonly NodeClient[]): Promise<void> {
-    if (this.#watcher.maxLoad() < 1) await Promise.all(masters.map((client) => this.#masterOf(client).measure()));
+    if (this.#watcher.maxLoad() < 1)
+      await Promise.all(masters.map((client) => this.#masterOf(client).measure()));
   }
 
   /** Like `giveWay`, before an atomic migration. That cannot be slowed down later, so this waits for a measurement. */
@@ -55,8 +60,14 @@ export class Throttle {
   }
 
   /** Counts `weight` of the time of an atomic migration as trib's, on both ends. */
-  duringMigration<T>([source, target]: readonly [NodeClient, NodeClient], weight: number, migrate: () => Promise<T>): Promise<T> {
-    return this.#masterOf(source).duringMigration(weight, () => this.#masterOf(target).duringMigration(weight, migrate));
+  duringMigration<T>(
+    [source, target]: readonly [NodeClient, NodeClient],
+    weight: number,
+    migrate: () => Promise<T>,
+  ): Promise<T> {
+    return this.#masterOf(source).duringMigration(weight, () =>
+      this.#masterOf(target).duringMigration(weight, migrate),
+    );
   }
 
   /** Runs work that must not wait, and does not charge later batches for it. */
@@ -81,6 +92,7 @@ export class Throttle {
     const before = this.#givesWayOn;
     const now = [...this.#masters.values()].filter(({ isInUse, share }) => isInUse && share < 1);
     this.#givesWayOn = now;
-    if (now.length !== before.length || now.some((master, index) => master !== before[index])) this.onChange();
+    if (now.length !== before.length || now.some((master, index) => master !== before[index]))
+      this.onChange();
   }
 }

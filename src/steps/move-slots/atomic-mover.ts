@@ -32,8 +32,10 @@ import {
 import { cancelTask, overlaps, untilIdle } from './atomic-tasks.ts';
 import type { Ends } from './ends.ts';
 
-const firstPauseMs = 10;
+const shortestPauseMs = 10;
 const longestPauseMs = 100;
+/** The end of a migration is noticed late by at most this share of its time. */
+const lateShare = 0.03;
 /** Redis retries a failed migration until it is cancelled; trib cancels it after this time. */
 const retryingMs = 30_000;
 
@@ -157,7 +159,9 @@ export class AtomicMover {
     const questions = [this.#list, ['INFO', 'persistence']];
     let isCancelled = false;
     let retryingSinceMs: number | undefined;
-    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
+    for (const startMs = clock.monotonicMs(); ; ) {
+      const latestMs = (clock.monotonicMs() - startMs) * lateShare;
+      const pauseMs = Math.min(Math.max(shortestPauseMs, latestMs), longestPauseMs);
       const [list, persistence] = (await unlessLoading(
         this.#starter.demandAll(questions, { repeatable: true }),
       )) ?? [[]];
@@ -171,7 +175,7 @@ export class AtomicMover {
       const sent = keysSent(migration, parseInfo(String(persistence)), keys);
       if (sent !== undefined) this.#report(migration, sent);
       // A target that is busy must not delay the cancel after Ctrl-C.
-      if (guard !== undefined)
+      if (guard?.isLookDue === true)
         await within(
           clock,
           pauseMs,

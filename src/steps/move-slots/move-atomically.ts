@@ -151,7 +151,11 @@ async function askSizes(source: NodeClient): Promise<{ dataBytes: number; bytesO
 }
 
 /** The first slots for one migration, at least one. */
-function firstPortion(slots: Iterable<number>, bytesOf: (slot: number) => number, maxBytes: number): number[] {
+function firstPortion(
+  slots: Iterable<number>,
+  bytesOf: (slot: number) => number,
+  maxBytes: number,
+): number[] {
   const portion: number[] = [];
   let bytes = 0;
   for (const slot of slots) {

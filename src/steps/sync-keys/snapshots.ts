@@ -78,7 +78,11 @@ async function copyShard(shard: Shard, node: Address, slots: SlotSet, parts: Sna
 }
 
 /** The fork of a master writes its snapshot only as fast as trib reads it. */
-async function giveWay(keys: readonly RdbKey[], node: Address, { source, context }: Snapshotting): Promise<void> {
+async function giveWay(
+  keys: readonly RdbKey[],
+  node: Address,
+  { source, context }: Snapshotting,
+): Promise<void> {
   const master = source.pool.at(node);
   const bytes = keys.reduce((sum, { object }) => sum + object.body.length, 0);
   master.occupancy.addMs(keys.length * cost.keyMs + bytes / cost.bytesPerMs);

@@ -62,7 +62,8 @@ export class DataSet {
   onRead: (position: Position) => void = () => {};
 
   /** Awaited before keys are listed, read or written on a master, with the names of the commands. */
-  beforeBatch: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
+  beforeBatch: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () =>
+    undefined;
 
   private constructor(pool: ClientPool, find: Finder) {
     this.pool = pool;

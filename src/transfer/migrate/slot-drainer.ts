@@ -93,7 +93,10 @@ export class SlotDrainer {
    * Moves the keys of several slots in one round trip, which takes less processor time than one for each. Calls `onMoved`
    * with the number of moved keys. A slot of which not all have moved needs `drain`. Throws a TribError.
    */
-  async drainSmall(slots: readonly SmallSlot[], onMoved: (small: SmallSlot, keys: number) => void): Promise<void> {
+  async drainSmall(
+    slots: readonly SmallSlot[],
+    onMoved: (small: SmallSlot, keys: number) => void,
+  ): Promise<void> {
     const { moveOptions, pace, signal, emit, clock } = this.#context;
     const report = (small: SmallSlot, keys: number): void => {
       if (keys > 0) emit({ type: 'keys-moved', slot: small.slot, keys });
