@@ -15,42 +15,49 @@ interface Move {
 }
 
 const moves: readonly Move[] = [
-  { name: '30,500 keys', fullSlots: 500, keysEach: 61, replicas: 0, rounds: 10 },
-  { name: '30,500 keys, with replicas', fullSlots: 500, keysEach: 61, replicas: 1, rounds: 10 },
+  { name: '122,000 keys', fullSlots: 2000, keysEach: 61, replicas: 0, rounds: 10 },
+  { name: '122,000 keys, with replicas', fullSlots: 2000, keysEach: 61, replicas: 1, rounds: 10 },
   { name: '3 million keys', fullSlots: 2000, keysEach: 1500, replicas: 0, rounds: 2 },
 ];
 
 /** `programs`: bin/run.js of this revision and of the earlier one. */
 export async function moveRows(programs: readonly string[]): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const move of moves) rows.push(await moveRow(move, programs));
+  for (const move of moves) rows.push(...(await rowsOf(move, programs)));
   return rows;
 }
 
-async function moveRow(
+async function rowsOf(
   { name, fullSlots, keysEach, replicas, rounds }: Move,
   programs: readonly string[],
-): Promise<Row> {
+): Promise<Row[]> {
   const cluster = await startCluster(3 * (1 + replicas), {
     engine: 'redis-server',
     replicas,
     nodeTimeoutMs: 5000,
   });
   try {
-    const [probe, peak] = [join(cluster.dir, 'probe.cjs'), join(cluster.dir, 'peak')];
+    const [probe, usage] = [join(cluster.dir, 'probe.cjs'), join(cluster.dir, 'usage')];
     writeFileSync(
       probe,
-      `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(peak)}, String(process.resourceUsage().maxRSS)))`,
+      `process.on('exit', () => require('fs').writeFileSync(${JSON.stringify(usage)}, JSON.stringify(process.resourceUsage())))`,
     );
     const filling = { firstSlot: 0, slots: fullSlots, keysEach, bytesEach: 100 };
     await fillSlots(cluster.ports[0] ?? 0, filling);
-    const results = programs.map((program) => ({ program, times: [] as number[], kilobytes: 0 }));
+    const results = programs.map((program) => ({
+      program,
+      times: [] as number[],
+      cpuTimes: [] as number[],
+      kilobytes: 0,
+    }));
     let [from = '', to = ''] = cluster.addresses;
     for (let round = 0; round < rounds; round++) {
       for (const result of round % 2 === 0 ? results : results.toReversed()) {
         const words = ['reshard', from, '--from', from, '--to', to, '--slots', '2000', '--yes'];
         result.times.push(timeCommand(process.execPath, ['--require', probe, result.program, ...words]));
-        result.kilobytes = Math.max(result.kilobytes, Number(readFileSync(peak, 'utf8')));
+        const used: NodeJS.ResourceUsage = JSON.parse(readFileSync(usage, 'utf8'));
+        result.kilobytes = Math.max(result.kilobytes, used.maxRSS);
+        result.cpuTimes.push((used.userCPUTime + used.systemCPUTime) / 1000);
         [from, to] = [to, from];
         await untilAgreed(cluster.ports.slice(0, 3));
       }
@@ -60,16 +67,22 @@ async function moveRow(
       ({ times, kilobytes }) => `${milliseconds(median(times))}, ${Math.round(kilobytes / 1000)} MB`,
     );
     const [oursMs = 0, peerMs = 0] = results.map(({ times }) => median(times));
-    const allowedMs = Math.max(50, peerMs / 10);
-    return {
-      name: `reshard of 2000 slots with ${name}; time, and peak memory of trib`,
-      ours,
-      peer,
-      figure: `${(oursMs - peerMs).toFixed(0)} ms`,
-      goal: `<= ${allowedMs.toFixed(0)} ms`,
-      met: oursMs - peerMs <= allowedMs,
-    };
+    const [oursCpuMs = 0, peerCpuMs = 0] = results.map(({ cpuTimes }) => median(cpuTimes));
+    const title = `reshard of 2000 slots with ${name}`;
+    return [
+      { name: `${title}; time, and peak memory of trib`, ours, peer, ...atMost(oursMs / peerMs, 1.05) },
+      {
+        name: `${title}; processor time of trib`,
+        ours: milliseconds(oursCpuMs),
+        peer: milliseconds(peerCpuMs),
+        ...atMost(oursCpuMs / peerCpuMs, 0.6),
+      },
+    ];
   } finally {
     await cluster.stop();
   }
+}
+
+function atMost(ratio: number, goal: number): Pick<Row, 'figure' | 'goal' | 'met'> {
+  return { figure: `${ratio.toFixed(2)} x`, goal: `<= ${goal} x`, met: ratio <= goal };
 }

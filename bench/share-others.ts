@@ -19,7 +19,7 @@ import {
 import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
 import { type Row, timeCommand } from './measure.ts';
 
-const rounds = Number(process.env['R'] ?? 3);
+const rounds = 3;
 const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words]);
 
 interface Job {

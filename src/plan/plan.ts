@@ -36,7 +36,7 @@ export interface SafetyOptions {
 }
 
 export const defaultReplicaTimeoutMs = 30_000;
-export const defaultMaxLoadPercent = 20;
+export const defaultMaxLoadPercent = 15;
 
 /** Options for moving keys. */
 export interface MoveOptions extends SafetyOptions {

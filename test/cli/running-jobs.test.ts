@@ -64,7 +64,7 @@ describeOn(allEngines, (engine) => {
     const paused = await trib(['pace', seed, '--pause', '--max-pause', '2']);
     expect([paused.code, paused.stdout]).toEqual([
       0,
-      expect.stringContaining('Paused; at most 100 keys a second, pauses up to 2 ms.'),
+      expect.stringContaining('Paused; at most 100 keys a second, pauses up to 2 ms, at most 15% of'),
     ]);
     // Wait for the keys in progress.
     let [now, former] = [0, -1];

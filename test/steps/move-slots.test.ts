@@ -375,6 +375,33 @@ describe('moveSlots', () => {
     });
   });
 
+  it.each([
+    [60_000, [15_000, 20_000, 30_000, 60_000]],
+    [29_000, [29_000]],
+  ])('shares a timeout of %i ms among the MIGRATE commands of one request', async (timeoutMs, allowed) => {
+    const { fake, source, target } = await startFake();
+    for (const slot of range(0, 59)) fake.assign(slot, source, 3);
+    const timeouts = new Set<number>();
+    fake.onRequest = (_, words) => void (words[0] === 'MIGRATE' && timeouts.add(Number(words[5])));
+    const { context } = running({ timeoutMs, maxPauseMs: 60_000 });
+    await moveSlots(stepOf(source, target, range(0, 59)), context);
+    expectAllAt(fake, target, range(0, 59));
+    expect(allowed).toEqual(expect.arrayContaining([...timeouts]));
+    expect(timeouts).toContain(allowed[0]);
+  });
+
+  it('counts the keys of small slots that the target has already, and leaves those that differ', async () => {
+    const { fake, source, target } = await startFake();
+    for (const slot of range(0, 39)) fake.assign(slot, source, 3);
+    for (const slot of [20, 21]) target.importing.set(slot, source.id);
+    target.keysIn(20).set('k:20:0', 'v0');
+    target.keysIn(21).set('k:21:0', 'another');
+    const { context, events } = running({ timeoutMs: 60_000, maxPauseMs: 60_000 });
+    await expect(moveSlots(stepOf(source, target, range(0, 39)), context)).rejects.toThrow('k:21:0');
+    expect(events.reduce((sum, event) => sum + (event.type === 'keys-moved' ? event.keys : 0), 0)).toBe(119);
+    expect([[...source.migrating.keys()], [...source.keysIn(21).keys()]]).toEqual([[21], ['k:21:0']]);
+  });
+
   it('respects the limit of keys per second', async () => {
     const { fake, source, target } = await startFake();
     for (const slot of range(0, 9)) fake.assign(slot, source, 10);
@@ -446,7 +473,11 @@ describe('moveSlots', () => {
           fake.assign(slot, source, fake.random.below(3) === 0 ? 0 : fake.random.below(30));
         }
         fake.faults = { breakBefore: 8, breakAfter: 8, migrateCut: 60, migrateRefused: 40, write: 60 };
-        const outcome = await moveUntilDone(fake, stepOf(source, target, slots), replace);
+        const outcome = await moveUntilDone(fake, stepOf(source, target, slots), {
+          replace,
+          // Either several batches for a slot, or several slots in a batch.
+          ...(round % 2 === 0 ? { pipeline: 7 } : { timeoutMs: 60_000, maxPauseMs: 1000 }),
+        });
         fake.faults = noFaults;
         try {
           if (outcome === 'conflict') expect(fake.missing()).toEqual([]);
@@ -464,11 +495,11 @@ describe('moveSlots', () => {
 async function moveUntilDone(
   fake: FakeCluster,
   step: MoveSlots,
-  replace: boolean,
+  options: Partial<MoveOptions>,
 ): Promise<'done' | 'conflict'> {
   for (let attempt = 0; ; attempt++) {
     if (attempt === 6) fake.faults = { ...noFaults, write: fake.faults.write };
-    const { context } = running({ pipeline: 7, replace });
+    const { context } = running(options);
     try {
       const result = await moveSlots(step, context);
       if (result === 'done' || result === 'already') return 'done';

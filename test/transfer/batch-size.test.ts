@@ -2,6 +2,18 @@ import { describe, expect, it } from 'vitest';
 import { BatchSize } from '../../src/transfer/migrate/batch-size.ts';
 
 describe('BatchSize', () => {
+  it('lets commands go together only if they are known to fit into the pause', () => {
+    const size = new BatchSize(undefined, 5);
+    expect(size.fitTogether([1, 1])).toBe(false);
+    size.learn(50, 2);
+    const counts = [
+      [50, 50],
+      [50, 100],
+      [1, 1, 1],
+    ];
+    expect(counts.map((each) => size.fitTogether(each))).toEqual([true, false, false]);
+  });
+
   it('grows while full batches are fast, up to a limit', () => {
     const size = new BatchSize(undefined, 5);
     const first = size.keys;

@@ -61,7 +61,7 @@ function linesOf(job: PacedJob): string[] {
   return [
     `${describeJob(job, Date.now())}\n`,
     `  ${keys.done}${total} keys moved, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
-    ...(givesWayOn.length === 0
+    ...(givesWayOn.length === 0 || limits.paused
       ? []
       : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
     ...notes.map((note) => `  ${note}\n`),

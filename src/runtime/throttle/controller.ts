@@ -81,7 +81,8 @@ export function decide(
 ): Decision {
   const share = shareOf(before, maxLoad);
   const usedMs = ownMs - before.ownMs;
-  const owedMs = Math.max(before.paidMs, nowMs - usedMs - creditMs) + usedMs / share;
+  const beganMs = Number.isFinite(before.sentMs) ? Math.min(before.sentMs, nowMs - usedMs) : nowMs - usedMs;
+  const owedMs = Math.max(before.paidMs, beganMs - creditMs) + usedMs / share;
   const paidMs = share === 1 ? nowMs : Math.min(owedMs, nowMs + longestRestMs);
   const heldMs = share === 1 ? nowMs : before.sentMs + (advance * before.batchMs) / share;
   // Requests beside the batches add to the debt during a rest, but must not prolong it for ever.

@@ -15,6 +15,8 @@ const notOfApplications: ReadonlySet<string> = new Set(
 
 /** Reading a request and writing its reply is not in the statistics, and takes longer than a simple command. */
 const requestMs = 0.01;
+/** Less is no load: a probe, or the question of `trib pace`. */
+const least = { requests: 5, ms: 2 };
 
 /**
  * Milliseconds between two replies to INFO commandstats. Refused commands count, since a redirected client waits too.
@@ -25,21 +27,25 @@ export function othersMs(
   after: InfoFields,
   own: { has(command: string): boolean },
 ): number {
-  let sum = 0;
+  let [requests, executedMs] = [0, 0];
   for (const [field, text] of after) {
     const earlier = before.get(field);
     if (text === earlier) continue;
     const [, command = 'info'] = /^cmdstat_([^|]+)/.exec(field) ?? [];
     if (notOfApplications.has(command) || own.has(command)) continue;
-    const grown = spentMs(text) - spentMs(earlier);
+    const [now, former] = [countersIn(text), countersIn(earlier)];
     // CONFIG RESETSTAT or a restart sets the counters back.
-    sum += grown < 0 ? spentMs(text) : grown;
+    const base = now.requests < former.requests ? countersIn('') : former;
+    requests += now.requests - base.requests;
+    executedMs += now.executedMs - base.executedMs;
   }
-  return sum;
+  return requests < least.requests && executedMs < least.ms ? 0 : requests * requestMs + executedMs;
 }
 
-function spentMs(statistics = ''): number {
+function countersIn(statistics = ''): { readonly requests: number; readonly executedMs: number } {
   const counter = (pattern: RegExp): number => Number(pattern.exec(statistics)?.[1] ?? 0);
-  const requests = counter(/^calls=(\d+)/) + counter(/,rejected_calls=(\d+)/);
-  return requests * requestMs + counter(/,usec=(\d+)/) / 1000;
+  return {
+    requests: counter(/^calls=(\d+)/) + counter(/,rejected_calls=(\d+)/),
+    executedMs: counter(/,usec=(\d+)/) / 1000,
+  };
 }

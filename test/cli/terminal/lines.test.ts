@@ -57,6 +57,22 @@ describe('lines on a terminal', () => {
     expect(lineAt(100)).toBe('Following, lag 0.1 s, 7 keys copied');
   });
 
+  it('say that trib gives way, as long as it does', () => {
+    const progress = new Progress(session, () => 0);
+    const lineWith = (...ports: number[]) => {
+      progress.saw({
+        type: 'giving-way',
+        nodes: ports.map((port) => ({ host: '::1', port })),
+        maxLoadPercent: 20,
+      });
+      return progress.saw({ type: 'progress', of: 'restore', unit: 'keys', done: 5, total: 10 });
+    };
+    expect([lineWith(7000), lineWith()]).toEqual([
+      expect.stringMatching(/5 keys {2}giving way$/),
+      expect.stringMatching(/5 keys$/),
+    ]);
+  });
+
   it('do not count the time until the operator answers', async () => {
     const time = vi.spyOn(systemClock, 'monotonicMs').mockReturnValue(0);
     const approve = async (): Promise<boolean> => {

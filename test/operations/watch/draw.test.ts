@@ -78,7 +78,7 @@ function busyDay(): WatchState {
           keys: { done: 24_000, total: 240_000 },
           keysPerSecond: 2400,
           limits: { paused: false, keysPerSecond: 5000, maxPauseMs: 5, maxLoadPercent: 25 },
-          givesWayOn: [],
+          givesWayOn: [{ host: '127.0.0.1', port: 7000 }],
         },
       ],
       hotSlots: [

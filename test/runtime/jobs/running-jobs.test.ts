@@ -80,7 +80,13 @@ describeOn(allEngines, (engine) => {
         slots: { done: 0, total: slots },
         keys: { done: 0, total: slots * keysOfSlot },
         keysPerSecond: 0,
-        limits: { paused: true, keysPerSecond: null, maxPauseMs: defaultMoveOptions.maxPauseMs },
+        limits: {
+          paused: true,
+          keysPerSecond: null,
+          maxPauseMs: defaultMoveOptions.maxPauseMs,
+          maxLoadPercent: 15,
+        },
+        givesWayOn: [],
       },
     ]);
     pace.change({ paused: false });
@@ -88,7 +94,12 @@ describeOn(allEngines, (engine) => {
     expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true, slots, keys: slots * keysOfSlot });
     expect(events).toContainEqual({
       type: 'paced',
-      ...{ paused: false, keysPerSecond: null, maxPauseMs: defaultMoveOptions.maxPauseMs },
+      ...{
+        paused: false,
+        keysPerSecond: null,
+        maxPauseMs: defaultMoveOptions.maxPauseMs,
+        maxLoadPercent: 15,
+      },
     });
     await until(async () => (await ask()).length === 0, 'the job to be gone');
   });

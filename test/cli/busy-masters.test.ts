@@ -1,0 +1,186 @@
+/** When trib gives way to other clients, and that it still finishes. `npm run bench -- share` measures how much. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { afterEach, describe, expect, it } from 'vitest';
+import { pollFor, systemClock } from '../../src/core/clock.ts';
+import { changePace } from '../../src/operations/pace/run.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
+import { slotTags } from '../helpers/data/slot-tags.ts';
+import { type Ran, trib } from '../helpers/programs/run.ts';
+import { startTrib } from '../helpers/programs/running-program.ts';
+import { countKeys, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { describeOn, needs, type TestEngine } from '../helpers/servers/engines.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
+
+const endings: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const end of endings.splice(0).reverse()) await end();
+});
+
+async function start(engine: TestEngine, replicas = 0): Promise<LiveCluster> {
+  const live = await startCluster(3 * (1 + replicas), { engine, replicas, nodeTimeoutMs: 15_000 });
+  endings.push(() => live.stop());
+  return live;
+}
+
+/** Reads a key without rest, until the result is called. Another master redirects it, which is a load too. */
+async function load(port = 0): Promise<() => Promise<void>> {
+  const connection = await RawConnection.open(port);
+  const reads = Array.from({ length: 200 }, () => ['GET', `{${slotTags()[5460]}}`]);
+  let isStopped = false;
+  const reading = (async () => {
+    while (!isStopped) await connection.pipeline(reads);
+    connection.close();
+  })();
+  const stop = (): Promise<void> => {
+    isStopped = true;
+    return reading;
+  };
+  endings.push(stop);
+  return stop;
+}
+
+/** The ports on which a run with --events gave way. */
+function gaveWayOn({ code, stdout, stderr }: Ran): number[] {
+  expect([code, stderr]).toEqual([0, '']);
+  const events = stdout.split('\n').filter((line) => line.includes('"giving-way"'));
+  return [
+    ...new Set(events.flatMap((line) => JSON.parse(line).nodes.map(({ port }: { port: number }) => port))),
+  ];
+}
+
+function moveWords(live: LiveCluster, slots: number, engine: string, to = 1): string[] {
+  const [seed = ''] = live.addresses;
+  return ['reshard', seed, '--range', `0-${slots - 1}`, '--to', live.idOf(to), '--engine', engine, '--yes'];
+}
+
+describeOn(['bundled', 'redis-server'], (engine) => {
+  it('A move follows a load that starts and ends on either master, and obeys trib pace', async () => {
+    const live = await start(engine);
+    await fillSlots(live, 400, 20);
+    const [seed = ''] = live.addresses;
+    const [source = 0, target = 0] = live.ports;
+    const running = startTrib([...moveWords(live, 400, 'migrate'), '--rate', '100']);
+    endings.push(() => running.signal('SIGKILL'));
+    const untilGivingWayOn = async (...ports: number[]): Promise<void> => {
+      // Asking more often would be a load.
+      const found = await pollFor(systemClock, { timeoutMs: 30_000, pauseMs: 250 }, async () => {
+        const [job] = await changePace({ seeds: [{ host: '127.0.0.1', port: source }] });
+        const now = job?.keys.done ? job.givesWayOn.map(({ port }) => port) : undefined;
+        return isDeepStrictEqual(now, ports) ? now : undefined;
+      });
+      expect(found).toEqual(ports);
+    };
+
+    await untilGivingWayOn();
+    const stop = await load(source);
+    await untilGivingWayOn(source);
+    expect((await trib(['pace', seed, '--max-load', '50%'])).stdout).toContain(
+      `at most 50% of a busy master's time.\n  It gives way to the clients of ${seed}.`,
+    );
+    await stop();
+    await untilGivingWayOn();
+    await load(target);
+    await untilGivingWayOn(target);
+    expect((await trib(['pace', seed, '--max-load', '100'])).code).toBe(0);
+    await untilGivingWayOn();
+    expect((await trib(['pace', seed, '--max-load', '60', '--rate', '0'])).code).toBe(0);
+
+    const { code, stdout } = await running.ended;
+    expect([code, stdout.match(/^.*Giving way.*$/gm)]).toEqual([
+      0,
+      [
+        `[NOTE] Giving way to the clients of ${seed}: trib takes at most 15% of a busy master's time (--max-load).`,
+      ],
+    ]);
+    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, 8000]);
+  });
+});
+
+describeOn(['redis-server', 'valkey-9'], (engine) => {
+  it('A move does not take its own commands or those of replicas for a load', async () => {
+    const live = await start(engine, 1);
+    await fillSlots(live, 1000, 40);
+    expect(gaveWayOn(await trib([...moveWords(live, 1000, 'migrate'), '--events']))).toEqual([]);
+  });
+});
+
+describeOn(['valkey-9', 'redis-8.8'], (engine) => {
+  it('Atomic migration moves less at a time on a busy master, and all at once on an idle one', async () => {
+    const live = await start(engine);
+    const tags = slotTags();
+    for (let slot = 0; slot < 50; slot++) await live.call(0, 'SETRANGE', `{${tags[slot]}}`, 900_000, 'x');
+    const migrations = async (): Promise<number> => {
+      const texts = await Promise.all([0, 1].map((index) => live.call(index, 'INFO', 'stats')));
+      return texts.reduce<number>(
+        (sum, text) => sum + Number(/total_forks:(\d+)/.exec(String(text))?.[1]),
+        0,
+      );
+    };
+    expect(gaveWayOn(await trib([...moveWords(live, 50, 'atomic'), '--events']))).toEqual([]);
+    expect(await migrations()).toBe(1);
+    await load(live.ports[0]);
+    const back = await trib([...moveWords(live, 50, 'atomic', 0), '--max-load', '40', '--events']);
+    expect(gaveWayOn(back)).toEqual([live.ports[0]]);
+    expect(await migrations()).toBeGreaterThan(2);
+    expect(await live.call(0, 'DBSIZE')).toBe(50);
+  });
+});
+
+it('import, restore, sync and verify give way on busy servers only', needs('redis-server'), async () => {
+  const live = await start('redis-server');
+  const server = await startStandalone('redis-server', ['--repl-diskless-sync-delay', '0']);
+  endings.push(() => server.stop());
+  const keys = 30_000;
+  await server.client.call('DEBUG', 'POPULATE', keys, 'key', 100);
+  await server.client.call('SAVE');
+  const [, dir] = (await server.client.call('CONFIG', 'GET', 'dir')) as Buffer[];
+  const [seed = ''] = live.addresses;
+  const ends = [seed, '--from', `127.0.0.1:${server.port}`];
+  const runAll = async (stateDir: string): Promise<number[][]> => {
+    const ports: number[][] = [];
+    for (const words of [
+      ['import', ...ends, '--copy'],
+      ['restore', String(dir), seed],
+      ['sync', ...ends, '--once', '--state-dir', join(live.dir, stateDir)],
+      ['verify', ...ends],
+    ]) {
+      if (words[0] !== 'verify') for (const index of [0, 1, 2]) await live.call(index, 'FLUSHALL');
+      ports.push(gaveWayOn(await trib([...words, '--max-load', '70', '--yes', '--events'])).sort());
+      expect(await countKeys(live)).toBe(keys);
+    }
+    return ports;
+  };
+  expect(await runAll('idle')).toEqual([[], [], [], []]);
+  const [target] = live.ports;
+  await Promise.all([load(server.port), load(target)]);
+  const both = [server.port, target].sort();
+  expect(await runAll('busy')).toEqual([both, [target], both, both]);
+});
+
+describe('--max-load', () => {
+  it.each(['0', '101', '0.2', 'half'])('refuses %s', async (value) => {
+    const { code, stderr } = await trib([
+      'verify',
+      '127.0.0.1:1',
+      '--from',
+      '127.0.0.1:2',
+      '--max-load',
+      value,
+    ]);
+    expect([code, stderr]).toEqual([2, expect.stringContaining('takes a whole percentage from 1 to 100')]);
+  });
+
+  it('is kept in a plan, unless apply is given another', async () => {
+    const live = await start('bundled');
+    const file = join(live.dir, 'plan.json');
+    await trib([...moveWords(live, 5, 'migrate'), '--max-load', '35', '--dry-run', '--plan', file]);
+    expect(JSON.parse(readFileSync(file, 'utf8')).options.maxLoadPercent).toBe(35);
+    const limitWith = async (...flags: string[]): Promise<number> =>
+      JSON.parse((await trib(['apply', file, '--dry-run', '--json', ...flags])).stdout).plan.options
+        .maxLoadPercent;
+    expect([await limitWith(), await limitWith('--max-load', '80')]).toEqual([35, 80]);
+  });
+});
