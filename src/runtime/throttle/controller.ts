@@ -18,10 +18,17 @@ const creditMs = 3;
 const advance = 0.7;
 /** Weight of the latest batch in the estimate of the next. */
 const latestWeight = 0.3;
+/** trib's waits count for at most this many times what the statistics of the master show for its commands. */
+const hiddenFactor = 2;
+/** Weight that a sample of both keeps with each new one. */
+const decay = 0.7;
 
 export interface Control {
   /** The shares of the master's time that other clients used in the latest samples. */
   readonly demands: readonly { readonly atMs: number; readonly demand: number }[];
+  /** How long trib has waited for the master lately, and how long its commands took by the statistics. */
+  readonly waitedMs: number;
+  readonly executedMs: number;
   /** How long trib had occupied the master in total at the last decision, and at the last batch. */
   readonly ownMs: number;
   readonly ownAtBatchMs: number;
@@ -37,7 +44,16 @@ export interface Control {
 /** Without debts for the `ownMs` so far. */
 export function startControl(ownMs: number): Control {
   const never = Number.NEGATIVE_INFINITY;
-  return { demands: [], ownMs, ownAtBatchMs: ownMs, paidMs: never, sentMs: never, batchMs: 0 };
+  return {
+    demands: [],
+    waitedMs: 0,
+    executedMs: 0,
+    ownMs,
+    ownAtBatchMs: ownMs,
+    paidMs: never,
+    sentMs: never,
+    batchMs: 0,
+  };
 }
 
 /** Without debts for the time since the last decision. */
@@ -48,6 +64,22 @@ export function withoutDebt(control: Control, ownMs: number): Control {
 export function withDemand(control: Control, atMs: number, demand: number): Control {
   const recent = control.demands.filter((sample) => sample.atMs > atMs - memoryMs);
   return { ...control, demands: [...recent, { atMs, demand }] };
+}
+
+export function withOwnTime(control: Control, waitedMs: number, executedMs: number): Control {
+  return {
+    ...control,
+    waitedMs: control.waitedMs * decay + waitedMs,
+    executedMs: control.executedMs * decay + executedMs,
+  };
+}
+
+/**
+ * The part of its waits that trib counts as its own. Behind slow commands of other clients they are mostly theirs, and
+ * trib would all but stop if it paid for them.
+ */
+export function weightOf({ waitedMs, executedMs }: Control): number {
+  return waitedMs > 0 && executedMs > 0 ? Math.min(1, (hiddenFactor * executedMs) / waitedMs) : 1;
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Computes from INFO commandstats how much of a master's time other clients have used. Pure. */
+/** Computes from INFO commandstats how much of a master's time trib and other clients have used. Pure. */
 import type { InfoFields } from '../../protocol/text/info.ts';
 
 /**
@@ -18,31 +18,47 @@ const requestMs = 0.01;
 /** Less is no load: a probe, or the question of `trib pace`. */
 const least = { requests: 5, ms: 2 };
 
+export interface Usage {
+  readonly othersMs: number;
+  /** Includes replication and monitoring. */
+  readonly ownMs: number;
+}
+
 /**
- * Milliseconds between two replies to INFO commandstats. Refused commands count, since a redirected client waits too.
- * `own`: further commands that trib sends to this master, in lower case.
+ * Between two replies to INFO commandstats. Refused commands count, since a redirected client waits too. `own`: further
+ * commands that trib sends to this master, in lower case.
  */
-export function othersMs(
+export function usageBetween(
   before: InfoFields,
   after: InfoFields,
   own: { has(command: string): boolean },
-): number {
-  let [requests, executedMs] = [0, 0];
+): Usage {
+  const [ours, others] = [countersIn(''), countersIn('')];
   for (const [field, text] of after) {
     const earlier = before.get(field);
-    if (text === earlier) continue;
-    const [, command = 'info'] = /^cmdstat_([^|]+)/.exec(field) ?? [];
-    if (notOfApplications.has(command) || own.has(command)) continue;
+    const [, command] = /^cmdstat_([^|]+)/.exec(field) ?? [];
+    if (text === earlier || command === undefined) continue;
     const [now, former] = [countersIn(text), countersIn(earlier)];
     // CONFIG RESETSTAT or a restart sets the counters back.
     const base = now.requests < former.requests ? countersIn('') : former;
-    requests += now.requests - base.requests;
-    executedMs += now.executedMs - base.executedMs;
+    const sum = notOfApplications.has(command) || own.has(command) ? ours : others;
+    sum.requests += now.requests - base.requests;
+    sum.executedMs += now.executedMs - base.executedMs;
   }
-  return requests < least.requests && executedMs < least.ms ? 0 : requests * requestMs + executedMs;
+  const isLoad = others.requests >= least.requests || others.executedMs >= least.ms;
+  return { othersMs: isLoad ? msOf(others) : 0, ownMs: msOf(ours) };
 }
 
-function countersIn(statistics = ''): { readonly requests: number; readonly executedMs: number } {
+interface Counters {
+  requests: number;
+  executedMs: number;
+}
+
+function msOf({ requests, executedMs }: Counters): number {
+  return requests * requestMs + executedMs;
+}
+
+function countersIn(statistics = ''): Counters {
   const counter = (pattern: RegExp): number => Number(pattern.exec(statistics)?.[1] ?? 0);
   return {
     requests: counter(/^calls=(\d+)/) + counter(/,rejected_calls=(\d+)/),

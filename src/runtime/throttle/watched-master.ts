@@ -3,8 +3,17 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
-import { type Control, decide, shareOf, startControl, withDemand, withoutDebt } from './controller.ts';
-import { othersMs } from './demand.ts';
+import {
+  type Control,
+  decide,
+  shareOf,
+  startControl,
+  weightOf,
+  withDemand,
+  withOwnTime,
+  withoutDebt,
+} from './controller.ts';
+import { usageBetween } from './demand.ts';
 
 const sampleEveryMs = 100;
 /** At the start and while the share is falling, since clients wait until it is right. */
@@ -29,7 +38,7 @@ export class WatchedMaster {
   /** Commands that trib has sent and that applications use too, with the last time. */
   readonly #own = new Map<string, number>();
   #control: Control;
-  #sample: { readonly atMs: number; readonly statistics: InfoFields } | undefined;
+  #sample: { readonly atMs: number; readonly statistics: InfoFields; readonly waitedMs: number } | undefined;
   #sampling: Promise<void> | undefined;
   #nextSampleMs = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
@@ -141,12 +150,15 @@ export class WatchedMaster {
 
   #add(statistics: InfoFields): void {
     const [before, share, atMs] = [this.#sample, this.share, this.#nowMs];
-    this.#sample = { atMs, statistics };
+    const { occupancy } = this.client;
+    this.#sample = { atMs, statistics, waitedMs: occupancy.waitedMs };
     if (before !== undefined) {
       // A few commands in a short period are not a load.
       const periodMs = Math.max(atMs - before.atMs, sampleEveryMs);
-      const demand = othersMs(before.statistics, statistics, this.#own) / periodMs;
-      this.#control = withDemand(this.#control, atMs, demand);
+      const { othersMs, ownMs } = usageBetween(before.statistics, statistics, this.#own);
+      const control = withOwnTime(this.#control, occupancy.waitedMs - before.waitedMs, ownMs);
+      this.#control = withDemand(control, atMs, othersMs / periodMs);
+      occupancy.weight = weightOf(control);
       this.#measuredMs = atMs;
       for (const [command, sentMs] of this.#own) if (sentMs < atMs - ownForMs) this.#own.delete(command);
     }

@@ -127,7 +127,7 @@ export class Sender {
     const arrivedMs = Math.min(nowMs, sentMs + source.occupancy.roundTripMs);
     target.occupancy.addWork(arrivedMs, nowMs);
     this.#pauseMs = this.#pauseFor(source, target);
-    this.#measure(batches, arrivedMs, nowMs);
+    this.#measure(batches, arrivedMs, nowMs, source.occupancy.weight);
     return replies;
   }
 
@@ -140,7 +140,7 @@ export class Sender {
     return Math.max(maxPauseMs, source.occupancy.roundTripMs);
   }
 
-  #measure(batches: readonly (readonly Buffer[])[], arrivedMs: number, nowMs: number): void {
+  #measure(batches: readonly (readonly Buffer[])[], arrivedMs: number, nowMs: number, weight: number): void {
     let turn = this.#turn;
     if (turn === undefined) {
       turn = {
@@ -151,7 +151,7 @@ export class Sender {
         requests: 0,
       };
       this.#turn = turn;
-      nextTurn(() => this.#learn());
+      nextTurn(() => this.#learn(weight));
     }
     for (const keys of batches) turn.keys += keys.length;
     turn.commands += batches.length;
@@ -160,12 +160,13 @@ export class Sender {
     this.#lastReplyMs = nowMs;
   }
 
-  #learn(): void {
+  /** `weight`: the part of the turn that the source did not spend on other clients. */
+  #learn(weight: number): void {
     const turn = this.#turn;
     this.#turn = undefined;
     if (turn === undefined) return;
     const keys = Math.ceil(turn.keys / turn.commands);
-    const commandMs = (turn.endMs - turn.startMs) / turn.commands;
+    const commandMs = (weight * (turn.endMs - turn.startMs)) / turn.commands;
     this.#size.learn(keys, commandMs * turn.requests, commandMs);
     this.#guard.learn(keys, commandMs * Math.max(turn.requests, turn.commands / turn.requests));
   }

@@ -4,7 +4,9 @@ import {
   decide,
   shareOf,
   startControl,
+  weightOf,
   withDemand,
+  withOwnTime,
   withoutDebt,
 } from '../../../src/runtime/throttle/controller.ts';
 
@@ -63,6 +65,13 @@ describe('The share of a master', () => {
   it('stays low through a short gap in the load', () => {
     expect(shareOf(withDemand(busy, 400, 0), 0.2)).toBe(0.2);
     expect(shareOf(withDemand(busy, 600, 0), 0.2)).toBe(1);
+  });
+});
+
+describe('The part of its waits that trib pays for', () => {
+  it('is all, unless the statistics show that they are mostly for other clients', () => {
+    const weights = [busy, withOwnTime(busy, 10, 6), withOwnTime(busy, 100, 1)].map(weightOf);
+    expect(weights).toEqual([1, 1, 0.02]);
   });
 });
 

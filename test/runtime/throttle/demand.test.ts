@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { Occupancy } from '../../../src/client/occupancy.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
-import { othersMs } from '../../../src/runtime/throttle/demand.ts';
+import { usageBetween } from '../../../src/runtime/throttle/demand.ts';
 
 const line = (command: string, calls: number, usec = 0, rejected = 0): string =>
   `cmdstat_${command}:calls=${calls},usec=${usec},usec_per_call=1.00,rejected_calls=${rejected},failed_calls=0`;
 const between = (before: string[], after: string[], ...own: string[]): number =>
-  othersMs(parseInfo(before.join('\r\n')), parseInfo(after.join('\r\n')), new Set(own));
+  usageBetween(parseInfo(before.join('\r\n')), parseInfo(after.join('\r\n')), new Set(own)).othersMs;
 
 describe('The time of other clients', () => {
   it('is that of their commands, and of reading and answering them', () => {
@@ -57,6 +57,18 @@ describe('The time of other clients', () => {
 });
 
 describe('The time for which trib occupies a node', () => {
+  it('shows in the statistics too', () => {
+    const after = parseInfo([line('migrate', 100, 90_000), line('get', 100)].join('\r\n'));
+    expect(usageBetween(new Map(), after, new Set())).toEqual({ ownMs: 91, othersMs: 1 });
+  });
+
+  it('is a part of its waits', () => {
+    const occupancy = new Occupancy();
+    occupancy.weight = 0.1;
+    occupancy.addWork(0, 50);
+    expect([occupancy.waitedMs, occupancy.totalMs]).toEqual([50, 5]);
+  });
+
   it('leaves out the round trip, and counts requests that overlap once', () => {
     const occupancy = new Occupancy();
     occupancy.add(0, 30);
