@@ -107,6 +107,19 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
   });
 });
 
+it('A move opens few slots of a busy master at a time', needs('redis-server'), async () => {
+  const live = await start('redis-server');
+  await fillSlots(live, 30, 1000);
+  await load(live.ports[0]);
+  const running = startTrib([...moveWords(live, 30, 'migrate'), '--pipeline', '100']);
+  const counts: number[] = [];
+  // Both masters list an open slot.
+  while (!running.hasEnded) counts.push((await countOpenSlots(live)) / 2);
+  expect((await running.ended).code).toBe(0);
+  expect(Math.max(...counts)).toBeGreaterThan(0);
+  expect(Math.max(...counts)).toBeLessThanOrEqual(8);
+});
+
 describeOn(['valkey-9', 'redis-8.8'], (engine) => {
   it('Atomic migration moves less at a time on a busy master, and all at once on an idle one', async () => {
     const live = await start(engine);

@@ -25,8 +25,6 @@ const maxPendingKeysNearLimit = 200;
 /** The limit holds this many batches, so that sending goes on during a look. */
 const batchesPerLimit = 4;
 const lookEveryMs = 20;
-/** For a master without replicas and without a memory limit, where a look only shows that this still holds. */
-const lookAtFreeEveryMs = 100;
 const listReplicasEveryMs = 1000;
 /** After Ctrl-C, open slots are finished only if the replicas keep up. */
 const timeoutAfterInterruptMs = 2000;
@@ -91,9 +89,7 @@ export class TargetGuard {
   }
 
   get isLookDue(): boolean {
-    return (
-      this.#nowMs - this.#lookedMs > this.#lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2
-    );
+    return this.#nowMs - this.#lookedMs > lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2;
   }
 
   /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
@@ -122,7 +118,7 @@ export class TargetGuard {
     const startMs = this.#nowMs;
     await this.#until(caller, () => {
       // Anything may have changed during a pause.
-      if (this.#lookedMs < startMs - 2 * this.#lookEveryMs) return false;
+      if (this.#lookedMs < startMs - 2 * lookEveryMs) return false;
       const { overflow } = this;
       if (overflow !== undefined) throw overflow;
       if (!this.#hasRoomFor(count)) return false;
@@ -163,10 +159,6 @@ export class TargetGuard {
     if (isLimited && isNearLimit(this.#memory)) return maxPendingKeysNearLimit;
     const isFree = this.#info !== undefined && !isLimited && this.#replicas.length === 0;
     return isFree ? Number.POSITIVE_INFINITY : maxPendingKeys;
-  }
-
-  get #lookEveryMs(): number {
-    return Number.isFinite(this.#maxPendingKeys) ? lookEveryMs : lookAtFreeEveryMs;
   }
 
   #hasRoomFor(count: number): boolean {

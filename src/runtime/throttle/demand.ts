@@ -7,9 +7,8 @@ import type { InfoFields } from '../../protocol/text/info.ts';
  */
 const notOfApplications: ReadonlySet<string> = new Set(
   [
-    'acl asking auth client cluster command config dbsize debug dump exec function hello info latency memory migrate',
-    'multi pexpiretime psync pttl pubsub randomkey replconf restore restore-asking select slowlog sync time',
-    'unlink unwatch watch',
+    'acl asking auth client cluster command config dbsize debug exec function hello info latency memory migrate multi',
+    'psync pubsub randomkey replconf restore restore-asking select slowlog sync time',
   ].flatMap((line) => line.split(' ')),
 );
 

@@ -3,7 +3,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Occupancy } from '../../client/occupancy.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { WatchedMaster, type Watcher } from './watched-master.ts';
+import { type Stop, WatchedMaster, type Watcher } from './watched-master.ts';
 
 const longestRestMs = 2000;
 /** An atomic migration takes seconds where a batch takes milliseconds. */
@@ -33,15 +33,15 @@ export class Throttle {
     return Math.min(...masters.map(({ occupancy }) => this.#masters.get(occupancy)?.share ?? 1));
   }
 
+  /** Keeps commands that applications use too from counting as theirs, for some seconds. */
+  noteOwn(client: NodeClient, commands: Iterable<string>): void {
+    this.#masterOf(client).noteOwn(commands);
+  }
+
   /**
-   * Waits until the master may get a batch, or the operator interrupts. `commands`: those of the batch, unless they are
-   * known as trib's (demand.ts).
+   * Waits until the master may get a batch, or the operator interrupts. `commands`: as for `noteOwn`.
    */
-  async giveWay(
-    client: NodeClient,
-    signal: AbortSignal | undefined,
-    commands: Iterable<string> = [],
-  ): Promise<void> {
+  async giveWay(client: NodeClient, signal: Stop, commands: Iterable<string> = []): Promise<void> {
     const master = this.#masterOf(client);
     master.noteOwn(commands);
     if (!this.#isSuspended) await master.admit(signal, longestRestMs);
@@ -54,7 +54,7 @@ export class Throttle {
   }
 
   /** Like `giveWay`, before an atomic migration. That cannot be slowed down later, so this waits for a measurement. */
-  async beforeMigration(ends: readonly NodeClient[], signal: AbortSignal | undefined): Promise<void> {
+  async beforeMigration(ends: readonly NodeClient[], signal: Stop): Promise<void> {
     await this.measure(ends);
     await Promise.all(ends.map((end) => this.#masterOf(end).admit(signal, longestRestBetweenMigrationsMs)));
   }

@@ -25,6 +25,9 @@ const forgetAfterMs = 2500;
 /** After this time, a command that trib has stopped sending counts as demand again. */
 const ownForMs = 5000;
 
+/** Ends a rest, when it is read next. */
+export type Stop = Pick<AbortSignal, 'aborted'> | undefined;
+
 export interface Watcher {
   readonly clock: Clock;
   /** The largest share of a busy master's time, from 0 to 1. */
@@ -72,7 +75,7 @@ export class WatchedMaster {
   }
 
   /** Resolves when the master may get a batch, or the operator interrupts. */
-  async admit(signal: AbortSignal | undefined, longestRestMs: number): Promise<void> {
+  async admit(signal: Stop, longestRestMs: number): Promise<void> {
     if (this.#queue === undefined && this.#restMs(longestRestMs) === 0) return;
     const turn = this.#rest(this.#queue, signal, longestRestMs);
     this.#queue = turn;
@@ -112,7 +115,7 @@ export class WatchedMaster {
     return this.#watcher.clock.monotonicMs();
   }
 
-  async #rest(earlier: Promise<void> | undefined, signal: AbortSignal | undefined, longestRestMs: number) {
+  async #rest(earlier: Promise<void> | undefined, signal: Stop, longestRestMs: number) {
     await earlier;
     while (signal?.aborted !== true) {
       const restMs = this.#restMs(longestRestMs);

@@ -153,6 +153,8 @@ export class Migrator {
     const connection = await source.connect();
     if (!this.#copy) await source.demand(['WATCH', ...keys]);
     const ends = { source, target: this.#context.pool.at(target).in(database) };
+    const own = ['DUMP', 'PTTL', 'WATCH', 'UNWATCH', this.#deletion];
+    for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
     const { equal, differing, missing } = await compareCopies(ends, keys);
     if (!this.#copy) {
       // WATCH applies only to its own connection.

@@ -26,14 +26,14 @@ export type Moved = (slot: number, keys: number) => void;
 /** Concurrent MIGRATE commands: while one runs, the others are queued on the source, so it never waits for trib. */
 const lanes = 3;
 /** Limit of open slots in all stages: enough to continue while the first ones wait to be closed (close.ts). */
-const maxOpenSlots = 256;
+const maxOpenSlots = 128;
 /** Limit for large slots, in MIGRATE batches of the current size: an interruption must finish all open slots. */
-const maxOpenBatches = 160;
+const maxOpenBatches = 80;
 /** Factor for both limits while no slot can be closed yet. */
-const moreAtFirst = 1.5;
+const moreAtFirst = 3;
 /** A node writes nodes.conf for each batch. */
-const slotsOpenedAtOnce = 64;
-const slotsClosedAtOnce = 64;
+const slotsOpenedAtOnce = 32;
+const slotsClosedAtOnce = 32;
 
 /** An open slot, with the keys that were listed when it was opened. */
 interface ReadySlot extends OpenableSlot {
@@ -56,7 +56,11 @@ export async function moveFullSlots(
   moved: Moved,
 ): Promise<StuckSlot[]> {
   if (slots.length === 0) return [];
-  return new SlotStream(ends, closer, notify, await drainerOf(), slots, context, moved).run();
+  // The number of slots to open depends on the load.
+  const opensSeveral = slots.filter(({ state }) => state === 'closed').length > 1;
+  const measuring = opensSeveral && context.pace?.throttle.measure([ends.source, ends.target]);
+  const [drainer] = await Promise.all([drainerOf(), measuring]);
+  return new SlotStream(ends, closer, notify, drainer, slots, context, moved).run();
 }
 
 class SlotStream {
@@ -173,9 +177,16 @@ class SlotStream {
     return this.#failure !== undefined || this.#context.signal?.aborted === true;
   }
 
+  /** Commands with several keys can fail while their slot is open, so a slower move opens fewer slots. */
+  get #limitFactor(): number {
+    const share = this.#context.pace?.throttle.shareOn([this.#ends.source, this.#ends.target]) ?? 1;
+    if (share < 1) return Math.min(1, 2 * share);
+    return this.#closer.isReady ? 1 : moreAtFirst;
+  }
+
   #openAhead(): void {
     if (this.#opening !== undefined || this.#stopped || this.#ready.length >= slotsOpenedAtOnce / 2) return;
-    const factor = this.#closer.isReady ? 1 : moreAtFirst;
+    const factor = this.#limitFactor;
     const maxKeys = factor * maxOpenBatches * this.#drainer.batchKeys;
     const batch: OpenableSlot[] = [];
     for (;;) {

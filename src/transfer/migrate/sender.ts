@@ -89,8 +89,14 @@ export class Sender {
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
     const { guards, emit, signal, pace } = this.#context;
-    await pace?.throttle.giveWay(source, signal);
-    await pace?.throttle.giveWay(target, signal);
+    // After a failover, clients miss the keys of open slots until the move has followed it.
+    const stop = {
+      get aborted() {
+        return signal?.aborted === true || lost?.signal.aborted === true;
+      },
+    };
+    await pace?.throttle.giveWay(source, stop);
+    await pace?.throttle.giveWay(target, stop);
     const keys = ([] as Buffer[]).concat(...batches);
     const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, next);
     const batch = { database: way.database ?? 0, keys };

@@ -238,6 +238,7 @@ export class SlotDrainer {
   async #settleCopies(batch: Batch): Promise<readonly Buffer[]> {
     const { source, target, targetServes = false } = this.#ends;
     const ends = { source: source.in(batch.database), target: target.in(batch.database) };
+    for (const end of [source, target]) this.#context.pace?.throttle.noteOwn(end, ['DUMP', 'PTTL', 'DEL']);
     const compared = await compareCopies({ ...ends, sourceImports: targetServes }, batch.keys);
     const { equal, missing } = compared;
     // Where the target serves, --replace keeps its values.

@@ -161,7 +161,8 @@ export class KeySender {
     round: Round,
     written: readonly Entry[] = [],
   ): Promise<readonly Reply[] | undefined> {
-    const { pool, moveOptions, guards } = this.#context;
+    const { pool, moveOptions, guards, pace } = this.#context;
+    pace?.throttle.noteOwn(pool.at(address), written.length > 0 ? ['UNLINK'] : ['DUMP', 'PTTL']);
     const guard = written.length > 0 ? guards?.of(address) : undefined;
     try {
       // A repeated RESTORE finds the key of the first one, which is equal.

@@ -42,9 +42,7 @@ describe('The time of other clients', () => {
   });
 
   it('leaves out a command of applications only while trib sends it too', () => {
-    expect([between([], [line('exists', 100)]), between([], [line('exists', 100)], 'exists')]).toEqual([
-      1, 0,
-    ]);
+    expect([between([], [line('pttl', 100)]), between([], [line('pttl', 100)], 'pttl')]).toEqual([1, 0]);
   });
 
   it('counts from zero after CONFIG RESETSTAT', () => {
