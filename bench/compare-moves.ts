@@ -17,7 +17,7 @@ interface Move {
 const moves: readonly Move[] = [
   { name: '122,000 keys', fullSlots: 2000, keysEach: 61, replicas: 0, rounds: 10 },
   { name: '122,000 keys, with replicas', fullSlots: 2000, keysEach: 61, replicas: 1, rounds: 10 },
-  { name: '3 million keys', fullSlots: 2000, keysEach: 1500, replicas: 0, rounds: 2 },
+  { name: 'a million keys', fullSlots: 2000, keysEach: 500, replicas: 0, rounds: 2 },
 ];
 
 /** `programs`: bin/run.js of this revision and of the earlier one. */

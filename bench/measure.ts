@@ -12,7 +12,7 @@ export interface Row {
 }
 
 /** How often each tool runs, by turns with its peer. The tables show medians. */
-export const rounds = 5;
+export const rounds = Number(process.env['TRIB_BENCH_ROUNDS'] ?? 5);
 
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);

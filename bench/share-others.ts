@@ -17,9 +17,8 @@ import {
   serveBeside,
 } from './application.ts';
 import { expectFilled, fillSlots, untilAgreed } from './clusters.ts';
-import { type Row, timeCommand } from './measure.ts';
+import { type Row, rounds, timeCommand } from './measure.ts';
 
-const rounds = 3;
 const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words]);
 
 interface Job {

@@ -41,11 +41,11 @@ async function shareRow(name: string, cluster: LiveCluster, application: Applica
   const [from, to] = [cluster.idOf(0), cluster.idOf(1)];
   const moved = async (): Promise<number> => Number(await cluster.call(1, 'DBSIZE'));
   const tools = [
-    () => startTrib(['reshard', seed, '--from', from, '--to', to, '--slots', '2000', '--yes']),
+    () => startTrib(['reshard', seed, '--from', from, '--to', to, '--slots', '1000', '--yes']),
     () =>
       startProgram('redis-cli', [
         ...['--cluster', 'reshard', seed, '--cluster-from', from, '--cluster-to', to],
-        ...['--cluster-slots', '1200', '--cluster-yes'],
+        ...['--cluster-slots', '1000', '--cluster-yes'],
       ]),
   ];
   const runs: [Beside[], Beside[], Beside[]] = [[], [], []];
