@@ -64,8 +64,10 @@ describeOn(['bundled', 'redis-server'], (engine) => {
       await expectUndisturbed(traffic);
       expect([done.code, done.stderr]).toEqual([0, '']);
       expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
-      // A line about a retry may interrupt the signs.
-      const said = done.stdout.replaceAll(/\n?\*\*\* .*\n/g, '');
+      // A line about a retry, or about giving way to the traffic, may interrupt the signs or precede them.
+      const said = done.stdout
+        .replaceAll(/^(?:\*\*\*|\[NOTE\] Giving way) .*\n/gm, '')
+        .replaceAll(/#\n(?=#)/g, '#');
       const moves = [...said.matchAll(/^Moving (\d+) slots from \S+ to \S+\n(#+)$/gm)];
       expect(moves).toHaveLength(3);
       expect(moves.map(([, slots, signs]) => signs?.length === Number(slots))).toEqual([true, true, true]);
