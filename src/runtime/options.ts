@@ -68,6 +68,7 @@ export function accessOf({ pool, clock, signal }: Tools, options: OperationOptio
 
 export function stepContext(tools: Tools, options: OperationOptions, plan: Plan): Omit<StepContext, 'emit'> {
   const { pace } = tools;
-  pace.start(plan.options);
+  // A saved plan gets the options of this run only when it is complete, which may be later.
+  pace.start({ ...plan.options, maxLoadPercent: options.maxLoadPercent ?? plan.options.maxLoadPercent });
   return { ...accessOf(tools, options), moveOptions: plan.options, pace };
 }

@@ -82,11 +82,12 @@ describeOn(['bundled', 'redis-server'], (engine) => {
     );
     await stop();
     await untilGivingWayOn();
-    await load(target);
+    const stopOnTarget = await load(target);
     await untilGivingWayOn(target);
     expect((await trib(['pace', seed, '--max-load', '100'])).code).toBe(0);
     await untilGivingWayOn();
-    expect((await trib(['pace', seed, '--max-load', '60', '--rate', '0'])).code).toBe(0);
+    await stopOnTarget();
+    expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
 
     const { code, stdout } = await running.ended;
     expect([code, stdout.match(/^.*Giving way.*$/gm)]).toEqual([
@@ -189,11 +190,20 @@ describe('--max-load', () => {
   it('is kept in a plan, unless apply is given another', async () => {
     const live = await start('bundled');
     const file = join(live.dir, 'plan.json');
-    await trib([...moveWords(live, 5, 'migrate'), '--max-load', '35', '--dry-run', '--plan', file]);
+    await fillSlots(live, 200, 10);
+    const limits = ['--max-load', '35', '--rate', '10'];
+    await trib([...moveWords(live, 200, 'migrate'), ...limits, '--dry-run', '--plan', file]);
     expect(JSON.parse(readFileSync(file, 'utf8')).options.maxLoadPercent).toBe(35);
-    const limitWith = async (...flags: string[]): Promise<number> =>
-      JSON.parse((await trib(['apply', file, '--dry-run', '--json', ...flags])).stdout).plan.options
-        .maxLoadPercent;
+    const limitWith = async (...flags: string[]): Promise<number | null | undefined> => {
+      const running = startTrib(['apply', file, '--yes', ...flags]);
+      const seeds = [{ host: '127.0.0.1', port: live.ports[0] ?? 0 }];
+      const job = await pollFor(systemClock, { timeoutMs: 30_000, pauseMs: 50 }, async () =>
+        (await changePace({ seeds })).find(({ keys }) => keys.done > 0),
+      );
+      running.signal('SIGINT');
+      await running.ended;
+      return job?.limits.maxLoadPercent;
+    };
     expect([await limitWith(), await limitWith('--max-load', '80')]).toEqual([35, 80]);
   });
 });

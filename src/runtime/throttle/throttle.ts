@@ -25,7 +25,7 @@ export class Throttle {
 
   /** The masters on which trib takes less time than it could. */
   get givesWayOn(): Address[] {
-    return this.#givesWayOn.map(({ client }) => client.address);
+    return this.#givesWayOn.filter(({ share }) => share < 1).map(({ client }) => client.address);
   }
 
   /** The lowest share of their time that trib takes on these masters, from 0 to 1. */

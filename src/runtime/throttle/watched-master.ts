@@ -156,8 +156,7 @@ export class WatchedMaster {
     const { occupancy } = this.client;
     this.#sample = { atMs, statistics, waitedMs: occupancy.waitedMs };
     if (before !== undefined) {
-      // A few commands in a short period are not a load.
-      const periodMs = Math.max(atMs - before.atMs, sampleEveryMs);
+      const periodMs = Math.max(atMs - before.atMs, sampleSoonMs);
       const { othersMs, ownMs } = usageBetween(before.statistics, statistics, this.#own);
       const control = withOwnTime(this.#control, occupancy.waitedMs - before.waitedMs, ownMs);
       this.#control = withDemand(control, atMs, othersMs / periodMs);
