@@ -20,7 +20,9 @@ export function normalise(text: string, ports: readonly number[], ids: ReadonlyM
     .split('\n')
     .filter(
       (line) =>
-        !/^\[WARNING\] (Replica|Clients|The bus port)|^The new masters will accept clients/.test(line),
+        !/^\[WARNING\] (Replica|Clients|The bus port)|^\[NOTE\] Giving way|^The new masters will accept clients/.test(
+          line,
+        ),
     )
     .map((line) => line.replace(/^\.+$/, '...'))
     .join('\n');
