@@ -69,7 +69,12 @@ describe('a reshard on a terminal', needs('redis-server', 'tmux'), () => {
     expect((await job())?.limits).toMatchObject({ paused: true, keysPerSecond: 200 });
     await terminal.press('p', '-', '>');
     await terminal.see('at most 100 keys/s');
-    expect((await job())?.limits).toEqual({ paused: false, keysPerSecond: 100, maxPauseMs: 10 });
+    expect((await job())?.limits).toEqual({
+      paused: false,
+      keysPerSecond: 100,
+      maxPauseMs: 10,
+      maxLoadPercent: 15,
+    });
     await terminal.press('C-c');
     expect(await terminal.ended()).toContain(`trib resume ${seed} --yes`);
     expect(terminal.exitCode()).toBe(130);

@@ -84,7 +84,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       const [replica] = replicasOf(before, live.idOf(0));
       // HOST:PORT is the node to remove.
       const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
-      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
       expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
       await expectUndisturbed(traffic);
       await expectNothingLost(live.ports[1] ?? 0, dataset);
