@@ -23,7 +23,7 @@ export type { WaitAgreement, WaitServing } from './steps/waits.ts';
 
 export const PLAN_VERSION = 2;
 
-/** Risks that the operator accepts. A plan records them, so that they also apply when it is resumed. */
+/** Risks that the operator accepts, and limits that protect clients. A plan records them, so that they also apply when it is resumed. */
 export interface SafetyOptions {
   /** Add keys to nodes that then evict keys or exceed their maxmemory. */
   readonly allowEviction?: boolean | undefined;

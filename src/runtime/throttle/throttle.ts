@@ -39,7 +39,7 @@ export class Throttle {
   }
 
   /**
-   * Waits until the master may get a batch, or the operator interrupts. `commands`: as for `noteOwn`.
+   * Waits until the master may get a batch, or `signal` is aborted. `commands`: as for `noteOwn`.
    */
   async giveWay(client: NodeClient, signal: Stop, commands: Iterable<string> = []): Promise<void> {
     const master = this.#masterOf(client);
@@ -47,7 +47,7 @@ export class Throttle {
     if (!this.#isSuspended) await master.admit(signal, longestRestMs);
   }
 
-  /** Resolves when the demand on the masters is known, which may take 20 ms. */
+  /** Resolves when the demand on the masters is known, usually after 20 ms. Does not wait for one that hangs. */
   async measure(masters: readonly NodeClient[]): Promise<void> {
     if (this.#watcher.maxLoad() < 1)
       await Promise.all(masters.map((client) => this.#masterOf(client).measure()));

@@ -74,7 +74,7 @@ export class WatchedMaster {
     this.#control = withoutDebt(this.#control, this.client.occupancy.totalMs);
   }
 
-  /** Resolves when the master may get a batch, or the operator interrupts. */
+  /** Resolves when the master may get a batch, or `signal` is aborted. */
   async admit(signal: Stop, longestRestMs: number): Promise<void> {
     if (this.#queue === undefined && this.#restMs(longestRestMs) === 0) return;
     const turn = this.#rest(this.#queue, signal, longestRestMs);

@@ -17,7 +17,7 @@ import type { SizeGuard } from './large-keys.ts';
 import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
 
-/** The longest MIGRATE while trib gives way. Shorter ones would cost more time for each key. */
+/** The longest request while trib gives way. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;
 
 interface SenderEnds {
