@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { type Ran, trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn, describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -60,14 +60,14 @@ async function get(cluster: LiveCluster, key: string): Promise<string> {
 }
 
 /** Waits until the other nodes have lost the connection to a killed node. */
-async function untilFailing(cluster: LiveCluster, index: number): Promise<void> {
-  const id = cluster.idOf(index);
+/** Until they flag a dead node, its peers list each attempt to reconnect as a connection, and fix asks to try again. */
+async function fixWithoutMaster(seed: string): Promise<Ran> {
+  let ran: Ran | undefined;
   await until(async () => {
-    const others = [...cluster.ports.keys()].filter((other) => other !== index);
-    const views = await Promise.all(others.map((other) => on(cluster, other, ['CLUSTER', 'NODES'])));
-    const line = new RegExp(`^${id} .* disconnected`, 'm');
-    return views.every(([text = '']) => line.test(text));
+    ran = await trib(['fix', seed, '--yes', '--fix-with-unreachable-masters']);
+    return !ran.stderr.includes('is connected to it. Reassigning');
   }, 'the other nodes to lose the connection');
+  return ran as Ran;
 }
 
 describeOnRedis7('trib fix', (redis7) => {
@@ -163,8 +163,7 @@ describeOnRedis7('trib fix', (redis7) => {
       5,
       'These masters are unreachable and may hold the only copy of some keys: 127.0.0.1:7003.',
     ]);
-    await untilFailing(live, 2);
-    const fixed = await trib(['fix', seed, '--yes', '--fix-with-unreachable-masters']);
+    const fixed = await fixWithoutMaster(seed);
     expect([fixed.code, fixed.stderr]).toEqual([0, '']);
     expect(fixed.stdout).toContain('[OK] All 16384 slots covered.');
     const written = await callOwner(live, 'SET', `{${tags[16_000]}}`, 'x');
@@ -196,8 +195,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
       return replies.flat().includes('1');
     }, 'the replica to have the key');
     await live.kill(2);
-    await untilFailing(live, 2);
-    const fixed = await trib(['fix', seed, '--yes', '--fix-with-unreachable-masters']);
+    const fixed = await fixWithoutMaster(seed);
     expect([fixed.code, fixed.stderr]).toEqual([0, '']);
     expect(fixed.stdout).toContain('to replace its master');
     expect(await get(live, key)).toBe('kept');
