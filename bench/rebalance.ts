@@ -16,6 +16,9 @@ export const fillings = [
   { master: 2, firstSlot: 10923, slots: 5461, keysEach: 18 },
 ].map((filling) => ({ ...filling, bytesEach: 100 }));
 
+/** Otherwise trib gives way to the client that measures the pauses. The share groups measure that. */
+export const fullSpeed = ['--max-load', '100'];
+
 /** Starts three masters with all slots and keys, and three without slots. */
 export async function sixMasters(engine: TestEngine = 'redis-server', keys = fillings): Promise<Servers> {
   const servers = await startServers(Array(6).fill(engine));
@@ -56,7 +59,14 @@ export async function rebalanceRows(): Promise<Row[]> {
       const watch = await watchPauses(servers.nodes[0]?.port ?? 0, 'a');
       const tookMs =
         run % 2 === 0
-          ? timeCommand(process.execPath, ['bin/run.js', 'rebalance', seed, '--use-empty-masters', '--yes'])
+          ? timeCommand(process.execPath, [
+              'bin/run.js',
+              'rebalance',
+              seed,
+              '--use-empty-masters',
+              '--yes',
+              ...fullSpeed,
+            ])
           : timeCommand('redis-cli', ['--cluster', 'rebalance', seed, '--cluster-use-empty-masters']);
       times[run % 2]?.push(tookMs);
       pauses[run % 2]?.push(await watch.end());
@@ -67,7 +77,7 @@ export async function rebalanceRows(): Promise<Row[]> {
   }
   return [
     fasterRow(
-      'rebalance from three to six masters, 300,000 keys of 100 B; redis-cli',
+      'rebalance from three to six masters, 300,000 keys of 100 B, --max-load 100; redis-cli',
       median(times[0]),
       median(times[1]),
       5,

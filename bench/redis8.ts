@@ -9,7 +9,7 @@ import { programOf } from '../test/helpers/servers/engines.ts';
 import { expectFilled, idsOf, untilAgreed } from './clusters.ts';
 import { fasterRow, median, milliseconds, type Row, timeCommand } from './measure.ts';
 import { watchReplies } from './pause-watch.ts';
-import { sixMasters } from './rebalance.ts';
+import { fullSpeed, sixMasters } from './rebalance.ts';
 
 const redisCli = join(dirname(programOf('redis-8.8')), 'redis-cli');
 const keysEach = Math.ceil(Number(process.env['TRIB_BENCH_KEYS'] ?? 3_000_000) / SLOT_COUNT);
@@ -29,7 +29,8 @@ interface Tool {
   rebalance(seed: string): number;
 }
 
-const trib = (...words: string[]): number => timeCommand(process.execPath, ['bin/run.js', ...words, '--yes']);
+const trib = (...words: string[]): number =>
+  timeCommand(process.execPath, ['bin/run.js', ...words, '--yes', ...fullSpeed]);
 const peer = (...words: string[]): number =>
   timeCommand(redisCli, ['--cluster', ...words, '--cluster-pipeline', '100', '--cluster-yes']);
 
@@ -66,7 +67,7 @@ function rowsOf(name: string, ours: readonly Run[], theirs: Run): Row[] {
   const keys = (keysEach * SLOT_COUNT).toLocaleString('en');
   return [
     fasterRow(
-      `Redis 8.8, ${keys} keys of ${bytesEach} B: ${name}; redis-cli, pipeline 100`,
+      `Redis 8.8, ${keys} keys of ${bytesEach} B: ${name}, --max-load 100; redis-cli, pipeline 100`,
       median(ours.map(({ tookMs }) => tookMs)),
       theirs.tookMs,
       goal,

@@ -32,12 +32,14 @@ export async function slowNetworkRows(): Promise<Row[]> {
     await expectFilled(servers, [filling]);
     const roundTrip = `${(await roundTripMs(ports[0] ?? 0)).toFixed(1)} ms`;
     const name = `reshard ${slots} slots x ${keysEach} keys, a round trip taking ${roundTrip}`;
-    const [ours = 0, theirs = 0, piped = 0] = times.map(median);
+    const unlimited = `${name}, --max-load 100`;
+    const [ours = 0, theirs = 0, piped = 0, givingWay = 0] = times.map(median);
     const [ourPause = 0, theirPause = 0] = pauses.map(median);
     return [
-      fasterRow(`${name}; redis-cli`, ours, theirs, 20),
-      fasterRow(`${name}; redis-cli --cluster-pipeline 100`, ours, piped, 1),
-      migrateRow(name, ours, median(migrate)),
+      fasterRow(`${name}; redis-cli`, givingWay, theirs, 0.5),
+      fasterRow(`${unlimited}; redis-cli`, ours, theirs, 20),
+      fasterRow(`${unlimited}; redis-cli --cluster-pipeline 100`, ours, piped, 1),
+      migrateRow(unlimited, ours, median(migrate)),
       pauseRow('that reshard; redis-cli', ourPause, theirPause, idleMs),
     ];
   } finally {
@@ -57,8 +59,8 @@ async function announce(servers: Servers, ports: readonly number[]): Promise<voi
 
 interface Measured {
   /**
-   * Durations in ms of trib, redis-cli, and redis-cli with a pipeline of 100, which move the same slots back and
-   * forth.
+   * Durations in ms of trib with --max-load 100, redis-cli, redis-cli with a pipeline of 100, and trib as it gives way
+   * to the client that measures the pauses. They move the same slots back and forth.
    */
   readonly times: readonly number[][];
   /** What the source spent in MIGRATE during each run of trib, in ms. */
@@ -69,10 +71,13 @@ interface Measured {
 }
 
 async function reshardTimes(servers: Servers, seed: string): Promise<Measured> {
-  const byTrib = (from: string, to: string): number =>
-    timeCommand(process.execPath, [
-      ...['bin/run.js', 'reshard', seed, '--from', from, '--to', to, '--slots', String(slots), '--yes'],
-    ]);
+  const byTrib =
+    (...more: readonly string[]) =>
+    (from: string, to: string): number =>
+      timeCommand(process.execPath, [
+        ...['bin/run.js', 'reshard', seed, '--from', from, '--to', to, '--slots', String(slots), '--yes'],
+        ...more,
+      ]);
   const byRedisCli =
     (...more: readonly string[]) =>
     (from: string, to: string): number =>
@@ -80,7 +85,12 @@ async function reshardTimes(servers: Servers, seed: string): Promise<Measured> {
         ...['--cluster', 'reshard', seed, '--cluster-from', from, '--cluster-to', to],
         ...['--cluster-slots', String(slots), '--cluster-yes', ...more],
       ]);
-  const tools = [byTrib, byRedisCli(), byRedisCli('--cluster-pipeline', '100')] as const;
+  const tools = [
+    byTrib('--max-load', '100'),
+    byRedisCli(),
+    byRedisCli('--cluster-pipeline', '100'),
+    byTrib(),
+  ];
   const ports = servers.nodes.map(({ port }) => port);
   const idle = await watchPauses(ports[0] ?? 0, 'a');
   await new Promise((resolve) => setTimeout(resolve, 1000));
