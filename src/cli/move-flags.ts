@@ -38,7 +38,7 @@ export const moveFlags = {
     max: 100_000,
   }),
   'max-pause': milliseconds({
-    summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
+    summary: 'Limit on the time of one batch of keys; clients can wait two or three times as long.',
     helpGroup: 'MOVING',
     min: 1,
     max: 60_000,

@@ -46,7 +46,7 @@ export interface MoveOptions extends SafetyOptions {
   readonly pipeline: number | undefined;
   /** Overwrite keys that the target already has. */
   readonly replace: boolean;
-  /** Longest time for which one MIGRATE may block the clients of its source. */
+  /** Longest time for which one batch of keys may block the clients of its source. */
   readonly maxPauseMs: number;
   readonly bigKeys: BigKeys;
   /** Limit for all moves together; undefined: unlimited. */

@@ -55,7 +55,7 @@ export class Pace {
     return this.#limits;
   }
 
-  /** Longest time for which one MIGRATE may block the clients of its source. */
+  /** Longest time for which one batch of keys may block the clients of its source. */
   get maxPauseMs(): number {
     return this.#limits.maxPauseMs;
   }

@@ -26,7 +26,7 @@ export class Pace extends TribCommand {
       max: maxKeysPerSecond,
     }),
     'max-pause': milliseconds({
-      summary: 'Limit on the time of one MIGRATE; clients can wait two or three times as long.',
+      summary: 'Limit on the time of one batch of keys; clients can wait two or three times as long.',
       min: 1,
       max: longestPauseMs,
     }),
