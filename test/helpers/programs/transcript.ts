@@ -14,7 +14,7 @@ export function normalise(text: string, ports: readonly number[], ids: ReadonlyM
     }
     normal = normal
       .replaceAll(`:${port + 10000}`, `:${17001 + index}`)
-      .replaceAll(new RegExp(`(?<=[: ])${port}\\b`, 'g'), String(7001 + index));
+      .replaceAll(new RegExp(`(?<=[: ])${port}\\b(?! slots|-\\d)`, 'g'), String(7001 + index));
   }
   return normal
     .split('\n')

@@ -132,7 +132,7 @@ const scenes: Record<string, readonly Step[]> = {
     tracker('LRANGE d 0 -1'),
   ],
   'invalidates expired keys': [
-    tracker('CLIENT TRACKING ON', 'DEBUG SET-ACTIVE-EXPIRE 0', 'SET a 1 PX 1', 'GET a', 'DEBUG SLEEP 0.01'),
+    tracker('CLIENT TRACKING ON', 'DEBUG SET-ACTIVE-EXPIRE 0', 'SET a 1 PX 200', 'GET a', 'DEBUG SLEEP 0.21'),
     tracker('GET a', 'GET a'),
     other('DEBUG SET-ACTIVE-EXPIRE 1'),
   ],
