@@ -12,7 +12,8 @@ import { describeOn, needs } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
-// Sentinel), and bus ports 10000 above. The tests open copies with free ports instead.
+// Sentinel), commit bbbe43d from 15600 and 15610, and bus ports 10000 above.
+// The tests open copies with free ports instead.
 const released = join(import.meta.dirname, '../fixtures/released');
 const nodeCount = 6;
 /** Ports in the plans for an empty node and a standalone server outside the cluster. */
@@ -32,13 +33,16 @@ let dir: string;
 let ports: number[];
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'trib-released-'));
-  ports = await freePorts(nodeCount, systemRandom);
+  ports = await freePorts(nodeCount + 3, systemRandom);
 });
 afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 function onFreePorts(text: string): string {
-  return text.replaceAll(/\b([123])5(?:40|50|52)([0-5])\b/g, (_, kind, index) =>
-    String((ports[Number(index) + (kind === '3' ? 2 : 0)] ?? 0) + (kind === '2' ? 10_000 : 0)),
+  return text.replaceAll(/\b([123])5(40|50|52|60|61)([0-5])\b/g, (_, kind, series, index) =>
+    String(
+      (ports[Number(index) + (kind === '3' ? 2 : 0) + (series === '60' ? nodeCount : 0)] ?? 0) +
+        (kind === '2' ? 10_000 : 0),
+    ),
   );
 }
 
@@ -206,6 +210,27 @@ describe('files from commit df28756', () => {
       await expectFourKeys(live.ports[0]);
     } finally {
       await live.stop();
+    }
+  });
+});
+
+describe('files from commit bbbe43d', () => {
+  it('sync continues from its state; the backup, the plans and the topology file still fit', async () => {
+    const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`bbbe43d/${name}`)));
+    const [target = '', source = ''] = [0, nodeCount].map((index) => `127.0.0.1:${ports[index]}`);
+    try {
+      for (const cluster of clusters) await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
+      const files = copyOf('bbbe43d/plans');
+      for (const plan of readdirSync(files)) await expectDone(['apply', join(files, plan), '--dry-run']);
+      cpSync(join(released, 'bbbe43d/exported.yaml'), join(dir, 'exported.yaml'));
+      rewrite(join(dir, 'exported.yaml'));
+      await expectDone(['diff', join(dir, 'exported.yaml')]);
+      const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
+      const { stdout } = await expectDone(['sync', target, '--from', source, '--once', '--yes', ...state]);
+      expect(stdout).toContain('Continuing an earlier sync');
+      await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
+    } finally {
+      for (const cluster of clusters) await trib(['down', '--dir', cluster]);
     }
   });
 });

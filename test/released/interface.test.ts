@@ -18,6 +18,9 @@ describe('the released interface', () => {
     ['the commands of df28756', 'df28756/manifest.json', 'oclif.manifest.json'],
     ['the exports of df28756', 'df28756/index.txt', 'src/index.ts'],
     ['trib/testing of df28756', 'df28756/testing-index.txt', 'src/testing/index.ts'],
+    ['the commands of bbbe43d', 'bbbe43d/manifest.json', 'oclif.manifest.json'],
+    ['the exports of bbbe43d', 'bbbe43d/index.txt', 'src/index.ts'],
+    ['trib/testing of bbbe43d', 'bbbe43d/testing-index.txt', 'src/testing/index.ts'],
   ])('is still compatible: %s', async (_, before, after) => {
     expect(await compare(before, after)).toBe('0: No incompatible changes.');
   });
