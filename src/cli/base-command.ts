@@ -11,6 +11,7 @@ import type { Dialect } from './dialects/dialect.ts';
 import { passwordOf, secretsOf } from './environment.ts';
 import { seconds } from './flags.ts';
 import type { HelpGroup } from './help.ts';
+import { proxyOf, proxyWords } from './proxy-flags.ts';
 import type { OutputMode, Session } from './session.ts';
 import { type SourceFlags, sourceCredentialsOf } from './source-flags.ts';
 import { type TlsFlags, tlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
@@ -55,6 +56,7 @@ export const passwordFlags = {
 /** Values of `connectFlags`. */
 interface ConnectFlags {
   readonly 'connect-timeout'?: number | undefined;
+  readonly proxy?: string | undefined;
 }
 
 const connectFlags = {
@@ -63,6 +65,11 @@ const connectFlags = {
     helpGroup: 'GLOBAL',
     min: 0,
     max: 86_400,
+  }),
+  proxy: string({
+    summary: 'Reach the nodes through a SOCKS5 proxy, as ssh -D offers it: socks5://HOST:PORT.',
+    helpGroup: 'GLOBAL',
+    helpValue: 'URL',
   }),
 };
 
@@ -85,6 +92,9 @@ export abstract class BareCommand extends Command {
     from?: { readonly flags: SourceFlags; readonly source?: Endpoint },
   ): Promise<Session> {
     const { processSession } = await import('./session.ts');
+    const proxy = proxyOf('--proxy', flags.proxy);
+    const sourceProxy = proxyOf('--from-proxy', from?.flags['from-proxy']);
+    givenPasswords.push(...[proxy, sourceProxy].flatMap((each) => each?.password ?? []));
     const byUrl = endpoints.some(({ tls }) => tls);
     const tls = await tlsOf(flags, byUrl);
     const credentials = await credentialsOf(flags, endpoints);
@@ -94,6 +104,8 @@ export abstract class BareCommand extends Command {
     const connectTimeout = flags['connect-timeout'];
     const accessWords = [
       ...(connectTimeout === undefined ? [] : ['--connect-timeout', String(connectTimeout)]),
+      ...proxyWords('--proxy', proxy),
+      ...proxyWords('--from-proxy', sourceProxy),
       ...userWords('--user', credentials),
       ...userWords('--from-user', sourceCredentials),
       ...tlsWords(flags, byUrl),
@@ -105,7 +117,11 @@ export abstract class BareCommand extends Command {
       credentials,
       sourceCredentials,
       tls,
-      client: connectTimeout === undefined ? {} : { connectTimeoutMs: connectTimeoutMsOf(connectTimeout) },
+      client: {
+        proxy,
+        sourceProxy,
+        ...(connectTimeout !== undefined && { connectTimeoutMs: connectTimeoutMsOf(connectTimeout) }),
+      },
       accessWords,
       dialect: this.dialect,
     });

@@ -1,9 +1,9 @@
 /** Finds what is left of an interrupted plan and the command line that continues it, without passwords. */
 
+import { seedsOf } from '../cluster/remedy.ts';
 import { shellWord } from '../core/shell-words.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import { formatAddress } from '../protocol/text/addresses.ts';
 
 /** The steps of a plan, without finished steps and moved slots. */
 export function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {
@@ -34,7 +34,7 @@ export function goOnCommand(
   journalCommand: 'resume' | 'fix' = 'resume',
 ): string {
   const command =
-    planFile === undefined ? `${journalCommand} ${formatAddress(plan.seed)}` : `apply ${shellWord(planFile)}`;
+    planFile === undefined ? `${journalCommand} ${seedsOf(plan)}` : `apply ${shellWord(planFile)}`;
   // The command may contain secrets.
   const exec = plan.operation === 'restart' ? ['--exec COMMAND'] : [];
   return ['trib', command, '--yes', ...accessWords.map(shellWord), ...exec].join(' ');

@@ -1,4 +1,4 @@
-/** Flags for the credentials of the source of an import or a sync. Plans do not contain them. */
+/** Flags for the credentials and the proxy of the source of an import or a sync. Plans do not contain them. */
 import { boolean, string } from '@oclif/core/flags';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
 import { SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
@@ -7,6 +7,7 @@ export interface SourceFlags {
   readonly 'from-user'?: string | undefined;
   readonly 'from-pass'?: string | undefined;
   readonly 'from-askpass': boolean;
+  readonly 'from-proxy'?: string | undefined;
 }
 
 export const sourceFlags = {
@@ -21,6 +22,11 @@ export const sourceFlags = {
     helpValue: 'PASSWORD',
   }),
   'from-askpass': boolean({ summary: 'Prompt for the password of the source.', helpGroup: 'SOURCE' }),
+  'from-proxy': string({
+    summary: 'SOCKS5 proxy for the source; --proxy does not apply to it.',
+    helpGroup: 'SOURCE',
+    helpValue: 'URL',
+  }),
 };
 
 /** Precedence: --from-askpass, --from-pass, the address, the environment. Throws a TribError ("usage"). */

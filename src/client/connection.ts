@@ -3,7 +3,7 @@
  * does not interpret commands.
  */
 
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Clock, Timer } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
@@ -19,7 +19,8 @@ import {
   type Reply,
   ReplyError,
 } from './command.ts';
-import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
+import { type DialOptions, dial } from './dial.ts';
+import { tlsFailure } from './tls.ts';
 
 /** The output of redis-parser. Errors inside arrays, as in replies of EXEC, have a class of the parser. */
 type Parsed = Buffer | number | null | Error | Parsed[];
@@ -47,8 +48,10 @@ interface Batch {
 
 export class Connection {
   readonly address: Address;
-  /** The IP address of the socket. The host of `address` can be a name with several addresses. */
+  /** The IP address of the socket. The host of `address` can be a name with several addresses. Behind a proxy, that host. */
   readonly remoteIp: string;
+  /** The run ID of the server, once it has told it here. */
+  runId: string | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #isTls: boolean;
@@ -72,13 +75,14 @@ export class Connection {
   #lastDataMs = 0;
   #end: TribError | undefined;
 
-  private constructor(address: Address, socket: Socket, clock: Clock, isTls: boolean) {
+  private constructor(address: Address, socket: Socket, clock: Clock, { tls, proxy }: DialOptions) {
     this.address = address;
     // A dual-stack socket reports IPv4 addresses in IPv6 notation.
-    this.remoteIp = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/i, '') ?? address.host;
+    const ip = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/i, '');
+    this.remoteIp = (proxy === undefined && ip) || address.host;
     this.#socket = socket;
     this.#clock = clock;
-    this.#isTls = isTls;
+    this.#isTls = tls !== undefined;
     this.#parser = new RedisParser({
       returnBuffers: true,
       returnReply: (reply: Parsed) => this.#onReply(convertErrors(reply)),
@@ -95,36 +99,9 @@ export class Connection {
     socket.on('close', this.#onClose);
   }
 
-  /**
-   * Throws a ConnectionLost if the node does not accept the connection within `timeoutMs`, or, with `tls`, a
-   * TribError ("auth") if one side rejects the certificate of the other.
-   */
-  static open(address: Address, clock: Clock, timeoutMs: number, tls?: TlsSettings): Promise<Connection> {
-    return new Promise((resolve, reject) => {
-      const { host, port } = address;
-      const socket =
-        tls === undefined
-          ? connect({ host, port, noDelay: true, keepAlive: true })
-          : openTlsSocket(address, tls);
-      const fail = (error: TribError): void => {
-        timer.cancel();
-        socket.destroy();
-        reject(error);
-      };
-      const timer = clock.after(timeoutMs, () => fail(connectTimeout(address, timeoutMs, socket.connecting)));
-      const onError = (error: Error): void =>
-        fail(tlsFailure(address, error) ?? unreachable(address, reasonOf(error), unreachableHint, error));
-      // A node that rejects a handshake may close the socket without an error.
-      const onClose = (): void => fail(unreachable(address, 'it closed the connection', plainPortHint));
-      socket.once('error', onError);
-      if (tls !== undefined) socket.once('close', onClose);
-      socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
-        timer.cancel();
-        socket.off('error', onError);
-        socket.off('close', onClose);
-        resolve(new Connection(address, socket, clock, tls !== undefined));
-      });
-    });
+  /** Throws like `dial`. */
+  static async open(address: Address, clock: Clock, options: DialOptions): Promise<Connection> {
+    return new Connection(address, await dial(address, clock, options), clock, options);
   }
 
   get closed(): boolean {
@@ -227,45 +204,4 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
 function lost(address: Address, reason: string, hint?: string): ConnectionLost {
   const message = `The connection to ${formatAddress(address)} was lost: ${reason}.`;
   return new ConnectionLost(message, hint === undefined ? {} : { hint });
-}
-
-const unreachableHint = 'Is the node running, and is this its client port?';
-
-function unreachable(
-  address: Address,
-  reason: string,
-  hint = unreachableHint,
-  cause?: Error,
-): ConnectionLost {
-  return new ConnectionLost(`Cannot connect to ${formatAddress(address)}: ${reason}.`, { hint, cause });
-}
-
-/** Whether no process listens at the address. */
-export function isRefused({ cause }: TribError): boolean {
-  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED';
-}
-
-/** The connection or its TLS handshake timed out. `connecting`: there is no TCP connection yet. */
-function connectTimeout(address: Address, timeoutMs: number, connecting: boolean): ConnectionLost {
-  if (connecting) return unreachable(address, `no answer within ${timeoutMs} ms`);
-  return unreachable(address, `no word of TLS within ${timeoutMs} ms`, plainPortHint);
-}
-
-/** Describes why a connection failed. */
-function reasonOf(error: Error): string {
-  // A name with several addresses fails with one error per address.
-  const [first] = error instanceof AggregateError ? error.errors : [error];
-  const code = first instanceof Error && 'code' in first ? String(first.code) : '';
-  switch (code) {
-    case 'ECONNREFUSED':
-      return 'connection refused';
-    case 'ENOTFOUND':
-    case 'EAI_AGAIN':
-      return 'unknown host name';
-    case 'EHOSTUNREACH':
-    case 'ENETUNREACH':
-      return 'no route to the host';
-    default:
-      return messageOf(first);
-  }
 }

@@ -1,6 +1,7 @@
 /**
  * Sends commands to one node. Connects and authenticates when needed, and reconnects after a failure. A command whose
- * reply was lost is only repeated if the caller marks it as repeatable.
+ * reply was lost is only repeated if the caller marks it as repeatable. The pool gives each client the proof that its
+ * connections must pass.
  */
 
 import { isIP } from 'node:net';
@@ -26,18 +27,19 @@ import {
   withoutSecrets,
 } from './command.ts';
 import { Connection } from './connection.ts';
+import type { DialOptions } from './dial.ts';
 import { Occupancy } from './occupancy.ts';
-import type { TlsSettings } from './tls.ts';
+import { OtherServer, type Proof } from './proof.ts';
+import type { SocksProxy } from './proxy.ts';
 
-export interface ClientOptions {
+export interface ClientOptions extends DialOptions {
   /** The database to select on every connection. Default: 0. */
   readonly database?: number;
   /** Reads do not count as use of a key for LRU and LFU, where the server allows that. */
   readonly noTouch?: boolean;
   readonly credentials: Credentials | undefined;
-  /** Undefined: connect without TLS. */
-  readonly tls: TlsSettings | undefined;
-  readonly connectTimeoutMs: number;
+  /** Takes the place of `proxy` for the source of an import, a sync or a comparison. */
+  readonly sourceProxy?: SocksProxy | undefined;
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
   /** How long a repeatable request is retried after the connection breaks. */
@@ -72,9 +74,33 @@ export class NoSuchDatabase extends TribError {
   }
 }
 
+/** A connection with its history. Discovery shares it with the client of the node that it has found. */
+export class Link {
+  connection: Connection | undefined;
+  usesPassword = false;
+  hasConnected = false;
+  hasReplied = false;
+}
+
+/** The state that all clients of one address have in common. */
+export class Capacity {
+  readonly allowance = new Allowance();
+  readonly occupancy = new Occupancy();
+}
+
+export interface Relations {
+  /** Undefined only for discovery, which takes any server. */
+  readonly proof?: Proof | undefined;
+  /** The client whose connection this one uses if the node cannot spare another. */
+  readonly first?: NodeClient | undefined;
+  readonly link?: Link | undefined;
+  readonly capacity?: Capacity | undefined;
+}
+
 export class NodeClient {
+  /** The ID of its peer; "" for discovery. */
+  readonly id: string;
   readonly address: Address;
-  /** These two are shared by all clients that derive from the same first one. */
   readonly allowance: Allowance;
   readonly occupancy: Occupancy;
   readonly #first: NodeClient;
@@ -85,15 +111,17 @@ export class NodeClient {
   #connection: Connection | undefined;
   #opening: Promise<Connection> | undefined;
   #closed = false;
-  #usesPassword = false;
-  #hasConnected = false;
-  #hasReplied = false;
+  readonly #proof: Proof | undefined;
+  readonly #link: Link;
 
-  /** `first`: the client whose connection this one uses if the node cannot spare another. */
-  constructor(address: Address, options: ClientOptions, clock: Clock, first?: NodeClient) {
+  constructor(address: Address, options: ClientOptions, clock: Clock, relations: Relations = {}) {
+    const { proof, first, link = new Link(), capacity = first ?? new Capacity() } = relations;
+    this.id = proof?.id ?? '';
     this.address = address;
-    this.allowance = first?.allowance ?? new Allowance();
-    this.occupancy = first?.occupancy ?? new Occupancy();
+    this.allowance = capacity.allowance;
+    this.occupancy = capacity.occupancy;
+    this.#proof = proof;
+    this.#link = link;
     this.#first = first ?? this;
     this.#options = options;
     this.#clock = clock;
@@ -101,11 +129,20 @@ export class NodeClient {
 
   /** The credentials, if the node required them. */
   get acceptedCredentials(): Credentials | undefined {
-    return this.#usesPassword || this.#first.#usesPassword ? this.#options.credentials : undefined;
+    return this.#link.usesPassword || this.#first.#link.usesPassword ? this.#options.credentials : undefined;
   }
 
   get speaksTls(): boolean {
     return this.#options.tls !== undefined;
+  }
+
+  get isProxied(): boolean {
+    return this.#options.proxy !== undefined;
+  }
+
+  /** Records the run ID in the last reply, so that the connection needs no further proof. */
+  noteRunId(runId: string | undefined): void {
+    if (this.#connection !== undefined) this.#connection.runId ??= runId;
   }
 
   /**
@@ -130,7 +167,7 @@ export class NodeClient {
   #sibling(purpose: string, options: ClientOptions): NodeClient {
     let client = this.#siblings.get(purpose);
     if (client === undefined) {
-      client = new NodeClient(this.address, options, this.#clock, this.#first);
+      client = new NodeClient(this.address, options, this.#clock, { proof: this.#proof, first: this.#first });
       if (this.#closed) client.close();
       this.#siblings.set(purpose, client);
     }
@@ -173,15 +210,18 @@ export class NodeClient {
     for (let delayMs = firstRetryDelayMs; ; delayMs = Math.min(delayMs * 2, maxRetryDelayMs)) {
       try {
         const replies = await this.#send(commands, timeoutMs);
-        this.#hasReplied = true;
+        this.#link.hasReplied = true;
         return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
       } catch (error) {
+        // The node refused the proof, as it would have refused these commands.
+        if (error instanceof TribError && error.cause instanceof ReplyError)
+          return new Array<Reply>(commands.length).fill(error.cause);
         // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
         // wrong.
         const canRetry =
           error instanceof ConnectionLost &&
           options.repeatable === true &&
-          this.#hasConnected &&
+          this.#link.hasConnected &&
           !this.#closed;
         if (!canRetry || this.#clock.monotonicMs() + delayMs > startMs + this.#patienceMs) throw error;
         await delay(this.#clock, delayMs);
@@ -204,7 +244,7 @@ export class NodeClient {
     // A timeout closes the connection, and the requests of other clients may come first.
     const sharedTimeoutMs = Math.max(timeoutMs, lender.#options.replyTimeoutMs);
     const connection = await lender.connect(timeoutMs);
-    this.#hasConnected = true;
+    this.#link.hasConnected = true;
     return this.#measure(connection, commands, sharedTimeoutMs);
   }
 
@@ -230,15 +270,20 @@ export class NodeClient {
   /** If a port accepts connections but has never replied, it is probably a TLS port, so retry only briefly. */
   get #patienceMs(): number {
     const { patienceMs } = this.#options;
-    return this.#hasReplied ? patienceMs : Math.min(patienceMs, unprovenPatienceMs);
+    return this.#link.hasReplied ? patienceMs : Math.min(patienceMs, unprovenPatienceMs);
   }
 
   /**
-   * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH and SELECT. Throws a
+   * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH, the proof and SELECT. Throws a
    * TribError: "connect", "auth", "timeout".
    */
   connect(timeoutMs = this.#options.replyTimeoutMs): Promise<Connection> {
     if (this.#connection?.closed === false) return Promise.resolve(this.#connection);
+    const shared = this.#link.connection;
+    if (shared?.closed === false && this.#proof?.accepts(shared) !== false) {
+      this.#connection = shared;
+      return Promise.resolve(shared);
+    }
     this.#opening ??= this.#open(timeoutMs).finally(() => {
       this.#opening = undefined;
     });
@@ -264,15 +309,32 @@ export class NodeClient {
   async #open(timeoutMs: number): Promise<Connection> {
     if (this.#closed)
       throw new ConnectionLost(`The connection to ${formatAddress(this.address)} was closed.`);
-    const { credentials, connectTimeoutMs, tls, database = 0, noTouch = false } = this.#options;
-    const connection = await Connection.open(this.address, this.#clock, connectTimeoutMs, tls);
-    if (credentials !== undefined) await this.#authenticate(connection, credentials, timeoutMs);
+    const { database = 0, noTouch = false } = this.#options;
+    const connection = await this.#openProven(this.address, timeoutMs).catch((error: unknown) => {
+      const other = error instanceof OtherServer ? this.#proof?.otherAddress : undefined;
+      if (other === undefined) throw error;
+      return this.#openProven(other, timeoutMs).catch(() => Promise.reject(error));
+    });
     if (database !== 0) await this.#select(connection, database, timeoutMs);
     if (noTouch) await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);
     if (this.#closed) connection.close();
     this.#connection = connection;
-    this.#hasConnected = true;
+    this.#link.connection = connection;
+    this.#link.hasConnected = true;
     return connection;
+  }
+
+  async #openProven(address: Address, timeoutMs: number): Promise<Connection> {
+    const { credentials } = this.#options;
+    const connection = await Connection.open(address, this.#clock, this.#options);
+    try {
+      if (credentials !== undefined) await this.#authenticate(connection, credentials, timeoutMs);
+      await this.#proof?.demand(connection, timeoutMs);
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
   }
 
   async #select(connection: Connection, database: number, timeoutMs: number): Promise<void> {
@@ -294,7 +356,7 @@ export class NodeClient {
       username === undefined || username === 'default' ? ['AUTH', password] : ['AUTH', username, password];
     const [reply] = await connection.send([command], timeoutMs);
     if (!(reply instanceof ReplyError)) {
-      this.#usesPassword = true;
+      this.#link.usesPassword = true;
       return;
     }
     // The node requires no password, so continue without it.
@@ -302,7 +364,6 @@ export class NodeClient {
     // Sentinels often have no users, although their masters do.
     const [info] = await connection.send([['INFO', 'server']], timeoutMs);
     if (Buffer.isBuffer(info) && isSentinelInfo(parseInfo(info.toString()))) return;
-    connection.close();
     if (username !== undefined && isAuthArityError(reply.message)) {
       throw new TribError(
         'auth',

@@ -1,46 +1,58 @@
-/** Provides one client per node for the duration of an operation, and closes them together. */
+/**
+ * Provides one client per node for the duration of an operation, and closes them together. Each of their connections
+ * proves that it leads to that node.
+ */
 import type { Clock } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type ClientOptions, NodeClient } from './node-client.ts';
+import { Directory } from './directory.ts';
+import { Capacity, type ClientOptions, Link, NodeClient } from './node-client.ts';
+import type { Peer } from './peer.ts';
+import { Proof } from './proof.ts';
 
 /** Connect timeout of an impatient pool. */
 const shortTimeoutMs = 1000;
-/** Handshakes with all nodes at once take that long on a busy machine. */
-const shortTlsTimeoutMs = 5000;
+/** Handshakes with all nodes at once take that long on a busy machine or a distant proxy. */
+const shortHandshakeTimeoutMs = 5000;
 
 export class ClientPool {
   readonly clock: Clock;
   readonly options: ClientOptions;
+  readonly directory: Directory;
   readonly #clients = new Map<string, NodeClient>();
+  readonly #places = new Map<string, { readonly link: Link; readonly capacity: Capacity }>();
   /** The pool that has the first connection to each node. */
   readonly #main: ClientPool;
   #isClosed = false;
 
-  constructor(options: ClientOptions, clock: Clock, main?: ClientPool) {
+  constructor(options: ClientOptions, clock: Clock, directory = new Directory(), main?: ClientPool) {
     this.#main = main ?? this;
     this.options = options;
     this.clock = clock;
+    this.directory = directory;
   }
 
   /**
    * Returns the client of a node. Requests with their own `purpose` use a separate connection, so that others do not
    * wait, if the node can spare one (allowance.ts).
    */
-  at(address: Address, purpose = ''): NodeClient {
-    const name = `${formatAddress(address)} ${purpose}`;
-    let client = this.#clients.get(name);
-    if (client === undefined) {
-      const isFirst = this.#main === this && purpose === '';
-      client = isFirst ? new NodeClient(address, this.options, this.clock) : this.separate(address);
-      if (this.#isClosed) client.close();
-      this.#clients.set(name, client);
-    }
-    return client;
+  at(peer: Peer, purpose = ''): NodeClient {
+    return this.#clientOf(peer, this.addressOf(peer), purpose);
   }
 
   /** Returns another client of a node, which the caller closes. */
-  separate(address: Address): NodeClient {
-    return new NodeClient(address, this.options, this.clock, this.#main.at(address));
+  separate(peer: Peer): NodeClient {
+    const relations = { proof: new Proof(peer, this.directory), first: this.#main.at(peer) };
+    return new NodeClient(this.addressOf(peer), this.options, this.clock, relations);
+  }
+
+  /** Returns a client of whichever server answers at the address. Only for finding out which one that is. */
+  whoeverIsAt(address: Address, purpose = ''): NodeClient {
+    return this.#clientOf(undefined, address, purpose);
+  }
+
+  /** Where trib reaches a node. */
+  addressOf({ id, address }: Peer): Address {
+    return this.directory.detours.get(id)?.address ?? address;
   }
 
   /**
@@ -48,9 +60,10 @@ export class ClientPool {
    * retried for a while, since the node may be restarting. The caller closes the pool.
    */
   impatient(): ClientPool {
-    const connectTimeoutMs = this.options.tls === undefined ? shortTimeoutMs : shortTlsTimeoutMs;
+    const { tls, proxy } = this.options;
+    const connectTimeoutMs = (tls ?? proxy) === undefined ? shortTimeoutMs : shortHandshakeTimeoutMs;
     const options = { ...this.options, patienceMs: 0, connectTimeoutMs };
-    return new ClientPool(options, this.clock, this.#main);
+    return new ClientPool(options, this.clock, this.directory, this.#main);
   }
 
   /** Later requests fail, so that none can keep the process alive. */
@@ -58,5 +71,29 @@ export class ClientPool {
     this.#isClosed = true;
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
+  }
+
+  #clientOf(peer: Peer | undefined, address: Address, purpose: string): NodeClient {
+    const name = `${peer?.id} ${formatAddress(address)} ${purpose}`;
+    let client = this.#clients.get(name);
+    if (client === undefined) {
+      const isFirst = this.#main === this && purpose === '';
+      const { link, capacity } = this.#placeOf(address);
+      client = new NodeClient(address, this.options, this.clock, {
+        proof: peer && new Proof(peer, this.directory),
+        link: purpose === '' ? link : undefined,
+        ...(isFirst ? { capacity } : { first: this.#main.#clientOf(peer, address, '') }),
+      });
+      if (this.#isClosed) client.close();
+      this.#clients.set(name, client);
+    }
+    return client;
+  }
+
+  #placeOf(address: Address): { readonly link: Link; readonly capacity: Capacity } {
+    const name = formatAddress(address);
+    const place = this.#places.get(name) ?? { link: new Link(), capacity: new Capacity() };
+    this.#places.set(name, place);
+    return place;
   }
 }

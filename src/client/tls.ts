@@ -3,7 +3,9 @@
  * verifies the issuer and validity of a certificate but not its host name, because nodes are addressed by IPs that
  * their certificates rarely contain. Reads no files.
  */
+
 import { constants } from 'node:crypto';
+import type { Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -75,15 +77,17 @@ export function holdsCertificate(pem: Buffer): boolean {
   return pem.includes('-----BEGIN CERTIFICATE-----') || pem.includes('-----BEGIN TRUSTED CERTIFICATE-----');
 }
 
-/** Starts to connect. The socket emits "secureConnect" when it is ready. */
+/** Starts to connect, over `tunnel` if one is given. The socket emits "secureConnect" when it is ready. */
 export function openTlsSocket(
   { host, port, localAddress }: Address & { readonly localAddress?: string },
   { context, serverName, verify }: TlsSettings,
+  tunnel?: Socket,
 ): TLSSocket {
   const socket = connect({
     host,
     port,
     ...(localAddress === undefined ? {} : { localAddress }),
+    ...(tunnel === undefined ? {} : { socket: tunnel }),
     secureContext: context,
     rejectUnauthorized: verify,
     checkServerIdentity: () => undefined,

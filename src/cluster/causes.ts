@@ -392,7 +392,7 @@ function outsiderFindings(topology: Topology, { outages }: Recovery): Finding[] 
       const add: Remedy = {
         action: 'inspect',
         text: `To make it a replica, resolve the errors first${isUsed ? ', restart it without its data and nodes.conf' : ''}, then add it`,
-        command: `trib add-node ${nameOfNode(node)} ${nameOfNode({ address: topology.seed })} --replica`,
+        command: `trib add-node ${nameOfNode(node)} ${seedsOf(topology)} --replica`,
         ...(keysOf(node) > 0 && { discards: `its ${counted(keysOf(node), 'key')}` }),
       };
       const remedies = isAlone(node) ? [...(keysOf(node) > 0 ? [saveRemedy(node)] : []), add] : [];

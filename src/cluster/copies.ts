@@ -4,7 +4,9 @@
  * Offsets can be compared only within one replication history. A node that restarted without its data, or from an append
  * only file, has a new replication ID; then only the numbers of keys are left to compare.
  */
+
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { isAlone } from './node-state.ts';
 import { type ClusterNode, lineIn, nodeById, type Topology } from './topology.ts';
 
 /** A smaller lag is normal under load. */
@@ -122,5 +124,8 @@ export function unplacedCopies(topology: Topology): ClusterNode[] {
     const root = rootOf(topology, node);
     return (root?.slotCount ?? 0) === 0 && (root?.view === undefined || node.view?.masterLinkUp !== true);
   });
-  return [...(topology.outsiders ?? []).filter((node) => keysOf(node) > 0), ...members];
+  // The members of another cluster have its keys, unless they share a replication history with a node of this one.
+  const mayBeOurs = (node: ClusterNode): boolean =>
+    isAlone(node) || topology.nodes.some((member) => lagBehind(member, node) !== undefined);
+  return [...(topology.outsiders ?? []).filter((node) => keysOf(node) > 0 && mayBeOurs(node)), ...members];
 }

@@ -1,4 +1,5 @@
 /** Decides which addresses a survey asks, and which of the nodes that answer are members of the cluster. Pure. */
+import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { knownAddresses, mergeViews } from './merge.ts';
 import {
@@ -10,28 +11,55 @@ import {
   type Topology,
 } from './topology.ts';
 
+/** What is known about the way to the nodes. */
+export interface Ways {
+  /** The first view came from an address that leads to several nodes, so it only tells where they are. */
+  readonly isFirstShared: boolean;
+  /** By node ID: addresses at which nodes were reached, other than those that they announce. */
+  readonly detours: ReadonlyMap<string, { readonly address: Address }>;
+}
+
 export class Discovery {
+  readonly #first: NodeView;
   readonly #seeds: readonly Address[];
+  readonly #ways: Ways;
   readonly #members = new Map<string, NodeView>();
   readonly #outsiders = new Map<string, NodeView>();
   readonly #silences: Silence[] = [];
   readonly #asked = new Set<string>();
   /** The seeds that no node has named. */
-  #listed: readonly Address[] = [];
+  readonly #listed: Address[] = [];
 
-  constructor(first: NodeView, seeds: readonly Address[]) {
+  constructor(first: NodeView, seeds: readonly Address[], ways: Ways) {
+    this.#first = first;
+    this.#ways = ways;
     // Drop other fields of the seeds: as typed, they may contain a password.
     this.#seeds = seeds.map(({ host, port }) => ({ host, port }));
-    this.#members.set(first.id, first);
+    if (!ways.isFirstShared) this.#members.set(first.id, first);
     this.#asked.add(formatAddress(first.address));
   }
 
-  /** The addresses to ask next: those that members name, and last the operator's, such as those behind NAT. */
+  /** The node at which the topology begins. Undefined if none has answered at an address of its own. */
+  get start(): NodeView | undefined {
+    return this.#members.get(this.#first.id) ?? [...this.#members.values()][0];
+  }
+
+  /**
+   * The addresses to ask next: those that members name, and last the operator's, such as those behind NAT. Behind a
+   * tunnel the operator's come first, since the announced ones may lead nowhere or elsewhere.
+   */
   unasked(): Address[] {
-    const views = [...this.#members.values()];
-    const named = this.#take(
-      [...knownAddresses(views)].flatMap(([id, address]) => (this.#members.has(id) ? [] : [address])),
-    );
+    const { detours } = this.#ways;
+    const views = this.#views;
+    const known = [...knownAddresses(views)];
+    const missing = known.filter(([id]) => !this.#members.has(id));
+    const announced = known.map(([, address]) => address);
+    const around = [
+      ...(detours.has(this.#first.id) ? this.#takeSeeds(announced) : []),
+      ...this.#take(missing.flatMap(([id]) => detours.get(id)?.address ?? [])),
+    ];
+    if (around.length > 0) return around;
+    const named = this.#take(missing.map(([, address]) => address));
     if (named.length > 0) return named;
     // A replica keeps the address of its master after the cluster bus has dropped it.
     const sources = this.#take(
@@ -40,33 +68,32 @@ export class Discovery {
         return master?.flags.includes('noaddr') ? (view.replication.source ?? []) : [];
       }),
     );
-    if (sources.length > 0) return sources;
-    const listed = this.#take(this.#seeds);
-    if (listed.length > 0) this.#listed = listed;
-    return listed;
+    return sources.length > 0 ? sources : this.#takeSeeds([]);
   }
 
   add(answers: readonly (NodeView | Silence)[]): void {
-    const known = distinctViews([...this.#members.values()]);
-    for (const answer of answers) {
-      if ('reason' in answer) this.#silences.push(answer);
-      else if (this.#members.has(answer.id)) continue;
-      else if (
-        known.some((view) => lineIn(view, answer.id) !== undefined) ||
-        this.#isForgotten(answer, known)
-      )
-        this.#members.set(answer.id, answer);
-      else this.#outsiders.set(answer.id, answer);
+    this.#silences.push(...answers.filter((answer) => 'reason' in answer));
+    let left = [...this.#outsiders.values(), ...answers.filter((answer) => 'id' in answer)];
+    // A new member may know nodes that the others do not.
+    for (let count = -1; left.length > 0 && count < this.#members.size; ) {
+      count = this.#members.size;
+      const known = distinctViews(this.#views);
+      for (const view of left) {
+        const isMember = known.some((other) => lineIn(other, view.id)) || this.#isForgotten(view, known);
+        if (isMember && !this.#members.has(view.id)) this.#members.set(view.id, view);
+      }
+      left = left.filter(({ id }) => !this.#members.has(id));
     }
+    this.#outsiders.clear();
+    for (const view of left) this.#outsiders.set(view.id, view);
   }
 
-  /** `first`: the final view of the first node. */
-  topology(first: NodeView): Topology {
-    const members = [...new Map(this.#members).set(first.id, first).values()];
+  /** `start`: the final view of that node. */
+  topology(start: NodeView): Topology {
+    const members = [start, ...[...this.#members.values()].filter(({ id }) => id !== start.id)];
     const outsiders = [...this.#outsiders.values()];
-    const views = [...members, ...outsiders];
-    const taken = views.map(({ address }) => ({ address, reason: 'another node uses its address' }));
-    const topology = mergeViews(first.address, members, [...this.#silences, ...taken]);
+    const taken = [...members, ...outsiders].map(displacedBy);
+    const topology = mergeViews(start.address, members, [...this.#silences, ...taken]);
     const others = [
       ...outsiders.flatMap((view) => mergeViews(view.address, [view]).nodes.slice(0, 1)),
       ...this.#silences
@@ -75,13 +102,24 @@ export class Discovery {
         .map(unidentified),
     ];
     const listed = this.#listed.filter((address) =>
-      [...members, ...others].some((node) => node.address === address),
+      [...members, ...others].some((node) => sameAddress(node.address, address)),
     );
     return {
       ...topology,
       ...(others.length > 0 && { outsiders: others }),
       ...(listed.length > 0 && { listed }),
     };
+  }
+
+  get #views(): NodeView[] {
+    return [...this.#members.values(), ...(this.#ways.isFirstShared ? [this.#first] : [])];
+  }
+
+  #takeSeeds(except: readonly Address[]): Address[] {
+    const names = new Set(except.map(formatAddress));
+    const taken = this.#take(this.#seeds.filter((seed) => !names.has(formatAddress(seed))));
+    this.#listed.push(...taken);
+    return taken;
   }
 
   /** True for a node that still counts itself a member, and has something that the cluster may need. */
@@ -98,6 +136,17 @@ export class Discovery {
       return isNew;
     });
   }
+}
+
+const displaced = 'another node uses its address';
+
+export function isDisplaced({ silence }: ClusterNode): boolean {
+  return silence?.startsWith(displaced) === true;
+}
+
+/** The silence of any other node that is listed at the address of this one. */
+export function displacedBy({ id, address }: NodeView): Silence {
+  return { address, reason: `${displaced}: ${shortId(id)}` };
 }
 
 /** A server that runs but does not tell its ID, as while it loads. */

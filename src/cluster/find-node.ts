@@ -1,7 +1,7 @@
 /** Finds a node by ID, unique ID prefix or host:port. survey/named-node.ts adds names that must be resolved. */
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type ClusterNode, nameOfNode, type Topology } from './topology.ts';
+import { announcedBy, type ClusterNode, nameOfNode, type Topology } from './topology.ts';
 
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export function findNode(topology: Topology, given: string): ClusterNode {
@@ -44,7 +44,10 @@ function fits(node: ClusterNode, word: string): boolean {
   if (/^[0-9a-f]{1,40}$/i.test(word) && node.id.startsWith(word.toLowerCase())) return true;
   const { port } = node.address;
   const names = [nameOfNode(node), `:${port}`];
-  for (const host of [node.ip, node.hostname]) if (host !== '') names.push(formatAddress({ host, port }));
+  // Behind a forwarded port, the node announces another one.
+  const announced = (node.view && announcedBy(node.view)?.port) ?? port;
+  for (const host of [node.ip, node.hostname])
+    if (host !== '') names.push(formatAddress({ host, port: announced }));
   return names.includes(word);
 }
 

@@ -20,9 +20,10 @@ import {
 export type NodeState = 'up' | 'down' | 'unreachable-from-here' | 'replaced' | 'other-cluster' | Refusal;
 
 export function stateOf(topology: Topology, node: ClusterNode): NodeState {
-  if (node.refusal !== undefined) return node.refusal;
+  if (node.refusal !== undefined && node.refusal !== 'not-clustered') return node.refusal;
   if (node.view !== undefined) return 'up';
   if (peerConnectedTo(topology, node) !== undefined) return 'unreachable-from-here';
+  if (node.refusal !== undefined) return node.refusal;
   const stranger = strangerAt(topology, node);
   if (stranger !== undefined)
     return stranger.view === undefined || isAlone(stranger) ? 'replaced' : 'other-cluster';

@@ -25,6 +25,7 @@ import { findSides, type Sides } from './sides.ts';
 import {
   type ClusterNode,
   countSlots,
+  homeAddressOf,
   lineIn,
   nodeById,
   slotHolders,
@@ -282,7 +283,8 @@ function rehomingsIn(topology: Topology, outages: readonly Outage[]): Rehoming[]
     }
     if (outages.some(({ copies }) => followed !== undefined && copies.includes(followed))) return [];
     const master =
-      rootOf(topology, replica) ?? homeFor(topology, { host: replica.address.host, except: new Set() });
+      rootOf(topology, replica) ??
+      homeFor(topology, { host: homeAddressOf(replica).host, except: new Set() });
     return master !== undefined && isUp(master) ? [{ replica, master }] : [];
   });
 }
@@ -319,7 +321,7 @@ function rehomingsFromGone(topology: Topology, outages: readonly Outage[]): Reho
         (node) =>
           isUp(node) &&
           (lagBehind(node, replica) !== undefined || node.slots.some(({ first }) => slots.has(first))),
-      ) ?? homeFor(topology, { host: replica.address.host, except: new Set() });
+      ) ?? homeFor(topology, { host: homeAddressOf(replica).host, except: new Set() });
     return master === undefined ? [] : [{ replica, master }];
   });
 }

@@ -7,6 +7,7 @@
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { Finding } from './health.ts';
 import type { Remedy } from './remedy.ts';
+import { seedsOf } from './remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, type Topology } from './topology.ts';
 import { isLocked } from './write-lock.ts';
 
@@ -22,7 +23,7 @@ interface Refusal {
 }
 
 export function findRefusedWrites(topology: Topology): Finding[] {
-  const seed = nameOfNode({ address: topology.seed });
+  const seed = seedsOf(topology);
   return mastersOf(topology).flatMap((node) =>
     refusalsOf(node, seed).map(({ reason, remedy }) => ({
       kind: 'refuses-writes',

@@ -182,7 +182,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         {
           action: 'connect',
           nodes,
-          text: `Run trib on a host that reaches ${name}. If it has just failed, check again after the node timeout`,
+          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If it has just failed, check again after the node timeout`,
         },
       ];
     case 'down': {

@@ -31,7 +31,10 @@ export function describeRemedies(remedies: readonly Remedy[]): string {
 }
 
 /** The addresses with which another command finds the same nodes, as one argument. */
-export function seedsOf({ seed, listed = [] }: Topology, further: readonly ClusterNode[] = []): string {
+export function seedsOf(
+  { seed, listed = [] }: Pick<Topology, 'seed' | 'listed'>,
+  further: readonly ClusterNode[] = [],
+): string {
   return [...new Set([seed, ...listed, ...further.map(({ address }) => address)].map(formatAddress))].join(
     ',',
   );

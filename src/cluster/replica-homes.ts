@@ -2,7 +2,7 @@
  * Picks a master for a replica that needs one: the one with the fewest replicas that answer, preferably on another host.
  * Pure. Source: redis-cli.c clusterManagerNodeWithLeastReplicas, which may pick a master that is leaving.
  */
-import { type ClusterNode, mastersOf, replicasOf, type Topology } from './topology.ts';
+import { type ClusterNode, homeAddressOf, mastersOf, replicasOf, type Topology } from './topology.ts';
 
 export interface HomeRequest {
   /** Host of the replica. */
@@ -41,6 +41,6 @@ export function homeFor(
     const [count, otherCount] = [replicaCount(node), replicaCount(other)];
     if (count !== otherCount) return count < otherCount;
     if (serving.includes(node) !== serving.includes(other)) return serving.includes(node);
-    return node.address.host !== host && other.address.host === host;
+    return homeAddressOf(node).host !== host && homeAddressOf(other).host === host;
   }
 }

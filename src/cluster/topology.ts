@@ -4,9 +4,10 @@
  */
 
 import { compareTexts } from '../core/compare-texts.ts';
+import { shortId } from '../core/short-id.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import type { Users } from './acl-users.ts';
@@ -188,6 +189,21 @@ export function lineIn(view: NodeView, id: string): NodeLine | undefined {
   return at === undefined ? undefined : view.lines[at];
 }
 
+/** The address that a node announces to its peers; undefined if it does not know it yet. */
+export function announcedBy(view: NodeView): Address | undefined {
+  const own = lineIn(view, view.id);
+  const host = own?.ip || own?.hostname;
+  return own === undefined || !host ? undefined : { host, port: own.port };
+}
+
+/** The address that tells the machine of a node. A port that is forwarded to this host does not. */
+export function homeAddressOf({ address, view }: Pick<ClusterNode, 'address' | 'view'>): Address {
+  const announced = view && announcedBy(view);
+  return announced !== undefined && isLoopback(address.host) && !isLoopback(announced.host)
+    ? announced
+    : address;
+}
+
 /** The first view of each kind. In a healthy cluster of 1000 nodes that is one. */
 export function distinctViews(views: readonly NodeView[]): NodeView[] {
   return [...new Map(views.toReversed().map((view) => [view.kind ?? view, view])).values()].reverse();
@@ -202,10 +218,6 @@ type Named = Pick<ClusterNode, 'address'> & Partial<Pick<ClusterNode, 'id'>>;
 /** Name of a node in messages: its address, or a short ID if the cluster has lost the address. */
 export function nameOfNode(node: Named): string {
   return node.id === undefined || hasAddress(node) ? formatAddress(node.address) : shortId(node.id);
-}
-
-function shortId(id: string): string {
-  return `${id.slice(0, 8)}...`;
 }
 
 /** False for a node that others list without an address. */

@@ -120,9 +120,9 @@ export class Claim {
   }
 
   /** Null if the node refuses or does not answer. */
-  #ask({ address }: ClusterNode, command: readonly string[]): Promise<Reply> {
+  #ask(node: ClusterNode, command: readonly string[]): Promise<Reply> {
     return this.#pool
-      .at(address)
+      .at(node)
       .call(command, { timeoutMs: replyTimeoutMs })
       .catch(() => null);
   }

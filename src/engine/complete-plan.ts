@@ -27,8 +27,12 @@ export async function completePlan(
   };
   // A resumed plan copies the libraries that are missing now.
   const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');
+  const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
   const followers = await nodesToHold(newFollowers(given, topology), tools);
-  const held = withShards(withHeldFollowers({ ...given, options, steps }, followers), topology);
+  const held = withShards(
+    withHeldFollowers({ ...given, ...(listed.length > 0 && { listed }), options, steps }, followers),
+    topology,
+  );
   const facts = await inspector.inspect(held, topology);
   const plan = withCaches(withLibraries(facts), facts);
   // Additional steps need additional permissions.

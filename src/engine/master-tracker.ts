@@ -127,8 +127,8 @@ export class MasterTracker implements Failovers {
   }
 
   /** Empty if the node does not answer. */
-  async #fetchNodes({ address }: NodeRef): Promise<NodeLine[]> {
-    const asking = this.#pool.at(address).call(clusterNodes, { timeoutMs: answerTimeoutMs });
+  async #fetchNodes(node: NodeRef): Promise<NodeLine[]> {
+    const asking = this.#pool.at(node).call(clusterNodes, { timeoutMs: answerTimeoutMs });
     return parseNodes(String(await asking.catch(() => '')));
   }
 

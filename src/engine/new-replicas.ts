@@ -112,9 +112,9 @@ function isLinked(info: InfoFields | undefined): boolean {
 }
 
 /** Empty if the node does not answer. */
-function askInfo({ address }: ClusterNode, pool: ClientPool): Promise<InfoFields> {
+function askInfo(node: ClusterNode, pool: ClientPool): Promise<InfoFields> {
   return pool
-    .at(address)
+    .at(node)
     .call(['INFO', 'replication'])
     .then(
       (reply) => parseInfo(String(reply)),

@@ -1,6 +1,7 @@
 /** Surveys the nodes of a plan again after its approval, and refuses a plan that the cluster has outdated. */
 
 import type { ClientPool } from '../client/pool.ts';
+import { displacedBy } from '../cluster/discovery.ts';
 import { mergeViews } from '../cluster/merge.ts';
 import {
   type ClusterNode,
@@ -15,8 +16,8 @@ import type { Plan } from '../plan/plan.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { TribEvent } from '../runtime/events.ts';
+import { findNodeAt } from '../survey/ask-node.ts';
 import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
-import { askNode } from '../survey/survey.ts';
 
 const replyTimeoutMs = 5000;
 /** For nodes that did not answer before: an outage must not last longer because of them. */
@@ -53,11 +54,13 @@ async function askEach(before: Topology, pool: ClientPool): Promise<Topology> {
   const ask = async ({ id, address, view }: ClusterNode): Promise<NodeView[]> => {
     const timeoutMs = view === undefined ? shortTimeoutMs : replyTimeoutMs;
     const settings = view?.settings !== undefined;
-    const found = await askNode(pool, address, { parser, timeoutMs, settings }).catch((error: unknown) =>
-      silenceOf(address, error),
-    );
+    const found = await findNodeAt(pool, pool.addressOf({ id, address }), {
+      parser,
+      timeoutMs,
+      settings,
+    }).catch((error: unknown) => silenceOf(address, error));
     if ('id' in found && found.id === id) return [found];
-    silences.push('id' in found ? { address, reason: 'another node uses its address' } : found);
+    silences.push('id' in found ? { ...displacedBy(found), address } : found);
     return [];
   };
   const views: NodeView[] = [];

@@ -110,9 +110,9 @@ class Turn {
   /** "" for a node that refuses or does not answer. */
   #askAll(command: readonly string[]): Promise<string[]> {
     return Promise.all(
-      this.#witnesses.map(({ address }) =>
+      this.#witnesses.map((node) =>
         this.#pool
-          .at(address)
+          .at(node)
           .call(command, { timeoutMs: replyTimeoutMs })
           .then(String, () => ''),
       ),

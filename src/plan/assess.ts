@@ -2,8 +2,10 @@
  * Checks whether a plan still fits the cluster. Each step is done, to do or half done; the plan is stale if the
  * cluster has changed so that a step cannot be executed. Pure.
  */
+
 import { explain } from '../cluster/diagnosis.ts';
 import { findProblems } from '../cluster/health.ts';
+import { seedsOf } from '../cluster/remedy.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -39,7 +41,7 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
 
 /** What the operator can do about a stale plan. */
 export function remedyFor(plan: Plan, topology: Topology): string {
-  const seed = formatAddress(topology.seed);
+  const seed = seedsOf(topology);
   const silent = topology.nodes.filter(({ view, slotCount }) => view === undefined && slotCount > 0);
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));

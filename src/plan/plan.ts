@@ -108,6 +108,8 @@ interface AnyPlan {
   readonly version: typeof PLAN_VERSION;
   /** Address of a node that stays in the cluster. */
   readonly seed: Address;
+  /** Further addresses without which some nodes could not be reached, such as forwarded ports. */
+  readonly listed?: readonly Address[];
   readonly options: MoveOptions;
   readonly steps: readonly Step[];
   /** The affected shards when the plan was made, needed to follow failovers. */

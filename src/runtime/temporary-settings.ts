@@ -1,6 +1,7 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
 import { isDeepStrictEqual } from 'node:util';
-import { isRefused } from '../client/connection.ts';
+import { isRefused } from '../client/dial.ts';
+import { OtherServer } from '../client/proof.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -43,34 +44,44 @@ function isSetting(step: Step): step is SettingStep {
 
 /** Throws a TribError. */
 export async function setDirective(
-  { address }: NodeRef,
+  node: NodeRef,
   name: string,
   value: string,
   { pool }: Pick<StepContext, 'pool'>,
 ): Promise<void> {
-  await pool.at(address).demand(['CONFIG', 'SET', name, value], { repeatable: true });
+  await pool.at(node).demand(['CONFIG', 'SET', name, value], { repeatable: true });
 }
 
-/** "gone": no process listens there, so the effect of CONFIG SET is gone too. */
+/** "gone": no process listens there, or another server, so the effect of CONFIG SET is gone too. */
 export type Presence = 'there' | 'silent' | 'gone';
 
 /** Checks a node without waiting for one that is gone. */
-export async function presenceOf(
-  { address }: NodeRef,
-  { pool }: Pick<StepContext, 'pool'>,
-): Promise<Presence> {
-  const client = pool.at(address);
+export async function presenceOf(node: NodeRef, { pool }: Pick<StepContext, 'pool'>): Promise<Presence> {
+  const client = pool.at(node);
   const ask = (): Promise<Presence> =>
     client.pipeline([['PING']]).then(
       () => 'there',
       (error: unknown) => {
-        if (error instanceof TribError) return isRefused(error) ? 'gone' : 'silent';
+        if (error instanceof TribError)
+          return isRefused(error) || error instanceof OtherServer ? 'gone' : 'silent';
         throw error;
       },
     );
   const first = await ask();
   // The connection may have broken long ago.
   return first === 'silent' ? ask() : first;
+}
+
+/** For a node that is gone: the error that names the server at its address, if there is one. */
+export async function displacementOf(
+  node: NodeRef,
+  { pool }: Pick<StepContext, 'pool'>,
+): Promise<OtherServer | undefined> {
+  const error: unknown = await pool
+    .at(node)
+    .connect()
+    .catch((cause: unknown) => cause);
+  return error instanceof OtherServer ? error : undefined;
 }
 
 /** Sets the directive on every reachable node. Reports the others with the required command. Throws no TribError. */
@@ -82,7 +93,13 @@ export async function setBack(
 ): Promise<void> {
   await Promise.all(
     nodes.map(async (node) => {
-      if ((await presenceOf(node, context)) === 'gone') return;
+      if ((await presenceOf(node, context)) === 'gone') {
+        const other = await displacementOf(node, context);
+        if (other === undefined) return;
+        const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
+        context.emit({ type: 'note', severity: 'warning', message });
+        return;
+      }
       try {
         await setDirective(node, name, value, context);
       } catch (error) {

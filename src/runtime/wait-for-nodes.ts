@@ -5,8 +5,9 @@ import { delay } from '../core/clock.ts';
 import { formatDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { SharedAddress } from '../survey/addresses.ts';
+import { findNodeAt } from '../survey/ask-node.ts';
 import { NodeRefuses } from '../survey/outage.ts';
-import { askNode } from '../survey/survey.ts';
 import type { TribEvent } from './events.ts';
 import type { Tools } from './options.ts';
 
@@ -64,12 +65,14 @@ export async function* waitForNodes(
 
 /** Newer servers answer while they load; older ones make this throw. */
 async function whyLoading(pool: ClientPool, { host, port }: Address): Promise<string[]> {
-  const { loadedPercent, address } = await askNode(pool, { host, port }, { timeoutMs: patienceMs });
+  const { loadedPercent, address } = await findNodeAt(pool, { host, port }, { timeoutMs: patienceMs });
   if (loadedPercent === undefined) return [];
   return [`${formatAddress(address)} is loading its data (${Math.floor(loadedPercent)} %).`];
 }
 
 function temporaryReason(error: unknown): string[] {
+  // A node behind it has answered.
+  if (error instanceof SharedAddress) return [];
   if (isOccupied(error)) return [error.message];
   if (error instanceof TribError && (error.code === 'connect' || error.code === 'timeout'))
     return [error.message];

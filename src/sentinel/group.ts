@@ -12,9 +12,15 @@ export interface ListedSentinel {
   readonly flags: readonly string[];
 }
 
-/** A replica in the list of a Sentinel. */
-export interface ListedReplica {
+/** A master or replica in the list of a Sentinel. */
+export interface ListedServer {
   readonly address: Address;
+  /** The run ID in its last INFO, and the age of that reply. Undefined if the Sentinel has had none. */
+  readonly seen?: { readonly runId: string; readonly agoMs: number } | undefined;
+}
+
+/** A replica in the list of a Sentinel. */
+export interface ListedReplica extends ListedServer {
   readonly flags: readonly string[];
   /** Milliseconds since it last answered a PING of the Sentinel. */
   readonly silentMs: number;
@@ -22,9 +28,8 @@ export interface ListedReplica {
 }
 
 /** What one Sentinel reports about one master. */
-export interface MasterView {
+export interface MasterView extends ListedServer {
   readonly name: string;
-  readonly address: Address;
   readonly flags: readonly string[];
   /** Milliseconds since the master last answered a PING of the Sentinel. */
   readonly silentMs: number;
@@ -58,6 +63,7 @@ export interface SentinelNode {
 
 /** What a master or replica reports about itself. */
 export interface ServerView {
+  readonly runId: string;
   readonly role: 'master' | 'replica';
   /** For a replica: its master as it reports it. */
   readonly master: Address | undefined;
@@ -80,6 +86,8 @@ export interface ServerView {
 }
 
 export interface Server {
+  /** Its run ID, by its own report or else that of the Sentinels; "" if unknown. */
+  readonly id: string;
   readonly address: Address;
   /** Its role according to the Sentinels. */
   readonly role: 'master' | 'replica';
@@ -151,6 +159,14 @@ export function listedServers(sentinels: readonly SentinelNode[]): Address[] {
   return [...found.values()];
 }
 
+/** The latest that any Sentinel has heard from the server at an address. */
+export function lastSeen(sentinels: readonly SentinelNode[], address: Address): ListedServer['seen'] {
+  return sentinels
+    .flatMap(({ view }) => (view?.masters ?? []).flatMap((master) => [master, ...master.replicas]))
+    .flatMap((listed) => (sameAddress(listed.address, address) && listed.seen) || [])
+    .sort((a, b) => a.agoMs - b.agoMs)[0];
+}
+
 export function groupOf(seed: Address, given: readonly SentinelNode[], answers: ServerAnswers): Group {
   const isSeed = ({ address }: SentinelNode): boolean => sameAddress(address, seed);
   const others = given.filter((sentinel) => !isSeed(sentinel)).sort(byAddress);
@@ -168,11 +184,10 @@ function masterOf(
   const watchers = watchersOf({ sentinels }, name);
   const latest = latestView(watchers);
   if (latest === undefined) return undefined;
-  const server = (address: Address, role: Server['role']): Server => ({
-    address,
-    role,
-    ...(answers.get(formatAddress(address)) ?? { view: undefined, silence: 'it was not queried' }),
-  });
+  const server = (address: Address, role: Server['role']): Server => {
+    const answer = answers.get(formatAddress(address)) ?? { view: undefined, silence: 'it was not queried' };
+    return { id: answer.view?.runId ?? lastSeen(sentinels, address)?.runId ?? '', address, role, ...answer };
+  };
   const listed = new Map(
     watchers
       .flatMap(({ view }) => [view.address, ...view.replicas.map(({ address }) => address)])

@@ -9,7 +9,7 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
-import { askNode, askPatiently } from '../survey/survey.ts';
+import { askNode, askPatiently } from '../survey/ask-node.ts';
 import { failover, takeOver } from './failover/run.ts';
 import { introduce } from './meet/run.ts';
 
@@ -42,7 +42,7 @@ async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<bo
 }
 
 async function isServing({ id, address }: NodeRef, { pool }: StepContext): Promise<boolean> {
-  const view = await askNode(pool, address);
+  const view = await askNode(pool, { id, address });
   const own = lineIn(view, id);
   return own?.masterId === undefined && (own?.slots.length ?? 0) > 0;
 }
@@ -56,7 +56,7 @@ async function untilReady(
   const command = ['CLUSTER', 'REPLICATE', through.id];
   await untilSo(node, context, async (view, isNudged) => {
     if (lineIn(view, node.id)?.masterId !== through.id) {
-      const [reply] = await context.pool.at(node.address).pipeline([command], { repeatable: true });
+      const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
       if (reply instanceof ReplyError && !isUnknownNode(reply.message))
         throw refusal(node.address, command, reply);
       return 'it does not know the owner of its slots yet';
@@ -93,11 +93,11 @@ async function takeSlots({ node, through }: Activation, context: StepContext): P
 }
 
 /** True if the node has no keys and accepts no writes for a moment. */
-async function pausedWithoutKeys({ address }: NodeRef, { pool }: StepContext): Promise<boolean> {
+async function pausedWithoutKeys(node: NodeRef, { pool }: StepContext): Promise<boolean> {
   // Servers before 6.2 cannot pause writes alone.
   for (const mode of [['WRITE'], []]) {
     const pause = ['CLIENT', 'PAUSE', writePauseMs, ...mode];
-    const replies = await pool.at(address).pipeline([['MULTI'], ['DBSIZE'], pause, ['EXEC']]);
+    const replies = await pool.at(node).pipeline([['MULTI'], ['DBSIZE'], pause, ['EXEC']]);
     const results = replies.at(-1);
     if (!Array.isArray(results) || results[1] instanceof ReplyError) continue;
     return results[0] === 0;
@@ -139,7 +139,7 @@ async function untilSo(
   await poll(
     context,
     async (elapsedMs) => {
-      const views = await askPatiently(context.pool, [node.address]);
+      const views = await askPatiently(context.pool, [node]);
       if (typeof views === 'string') return views;
       const isNudged = elapsedMs >= nextNudgeMs;
       if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;

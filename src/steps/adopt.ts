@@ -19,8 +19,8 @@ import { join } from './join.ts';
 
 export async function adopt(step: Adopt, context: StepContext): Promise<'done' | 'already'> {
   const { node, slots, members } = step;
-  const client = context.pool.at(node.address);
-  const view = await askLoadedNode(context, node.address);
+  const client = context.pool.at(node);
+  const view = await askLoadedNode(context, node);
   const own = ownLineOf(view.lines);
   if (own?.id !== node.id) throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`);
   // Unlike CLUSTER RESET, this keeps the data of a replica.
@@ -36,11 +36,11 @@ export async function adopt(step: Adopt, context: StepContext): Promise<'done' |
 
 /** The new epoch must exceed that of the former master, which the node may never hear of. */
 async function untilEpochIsKnown({ node, members }: Adopt, context: StepContext): Promise<void> {
-  const views = await Promise.all(members.map(({ address }) => askLoadedNode(context, address)));
+  const views = await Promise.all(members.map((member) => askLoadedNode(context, member)));
   const epoch = Math.max(0, ...views.map(({ currentEpoch }) => currentEpoch));
   await poll(
     context,
-    async () => ((await askLoadedNode(context, node.address)).currentEpoch >= epoch ? undefined : epoch),
+    async () => ((await askLoadedNode(context, node)).currentEpoch >= epoch ? undefined : epoch),
     () => new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`),
   );
 }

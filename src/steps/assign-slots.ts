@@ -3,17 +3,17 @@
 import type { AssignSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { StepContext } from '../runtime/context.ts';
-import { askNode } from '../survey/survey.ts';
+import { askNode } from '../survey/ask-node.ts';
 
 export async function assignSlots(step: AssignSlots, context: StepContext): Promise<'done' | 'already'> {
   const holder = step.through ?? step.node;
-  const view = await askNode(context.pool, holder.address);
+  const view = await askNode(context.pool, holder);
   // The node may already have taken them over.
   const owners = [step.node.id, holder.id];
   const owned = SlotSet.fromRanges(view.lines.flatMap(({ id, slots }) => (owners.includes(id) ? slots : [])));
   const missing = [...SlotSet.fromRanges(step.slots)].filter((slot) => !owned.has(slot));
   if (missing.length === 0) return 'already';
   // Servers before 7.0 lack ADDSLOTSRANGE.
-  await context.pool.at(holder.address).demand(['CLUSTER', 'ADDSLOTS', ...missing]);
+  await context.pool.at(holder).demand(['CLUSTER', 'ADDSLOTS', ...missing]);
   return 'done';
 }

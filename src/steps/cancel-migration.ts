@@ -10,8 +10,8 @@ export async function cancelMigration(
   { pool }: StepContext,
 ): Promise<'done' | 'already'> {
   let isCancelled = false;
-  for (const { address } of nodes) {
-    const client = pool.at(address);
+  for (const node of nodes) {
+    const client = pool.at(node);
     const task = await taskOf(client);
     if (task?.id !== id) continue;
     // A source whose task runs again may be handing over the slots; see cancelOnBothEnds.

@@ -10,14 +10,15 @@ import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { isUnknownCommand } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
+import { serverOfPlan } from '../survey/addresses.ts';
 import { poolOfSource } from './import-keys/source.ts';
 
 const list = ['FUNCTION', 'LIST', 'WITHCODE'] as const;
 const dump = ['FUNCTION', 'DUMP'] as const;
 
 export async function copyFunctions(step: CopyFunctions, context: StepContext): Promise<'done' | 'already'> {
-  const source = context.pool.at(step.source.address);
-  const target = context.pool.at(step.target.address);
+  const source = context.pool.at(step.source);
+  const target = context.pool.at(step.target);
   const wanted = await visibleLibrariesOf(source);
   if (wanted === undefined) {
     const message = `${formatAddress(source.address)} refuses FUNCTION LIST, so no function libraries were copied. If the cluster has any, load them on ${formatAddress(target.address)}.`;
@@ -42,13 +43,16 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
 
 /** Never replaces a library that the target has. */
 export async function copyLibraries(step: CopyLibraries, context: StepContext): Promise<'done' | 'already'> {
-  const { pool, sourceCredentials } = context;
-  const target = pool.at(step.target.address);
+  const { pool } = context;
+  const target = pool.at(step.target);
   const present = await librariesOf(target);
   const missing = step.libraries.filter((name) => !present.has(name));
   if (missing.length === 0) return 'already';
-  const sources = poolOfSource(pool, step.isExternal ? sourceCredentials : pool.options.credentials);
-  const libraries = await librariesOf(sources.at(step.source)).finally(() => sources.close());
+  const external = step.isExternal ? poolOfSource(pool, context) : undefined;
+  const sources = external ?? pool;
+  const libraries = await serverOfPlan(sources, step.source, step.sourceId)
+    .then((source) => librariesOf(sources.at(source)))
+    .finally(() => external?.close());
   for (const code of missing.flatMap((name) => libraries.get(name) ?? []))
     await target.demand(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
   return 'done';

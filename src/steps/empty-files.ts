@@ -2,15 +2,17 @@
  * Makes a node that was reset write its files again. CLUSTER RESET deletes the keys only from memory: after a restart
  * the node would load them and claim their slots.
  */
+
 import { ReplyError } from '../client/command.ts';
+import type { Peer } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
 
 /** Only warns if that fails, since the node has left its shard either way. */
-export async function emptyFiles(address: Address, context: StepContext): Promise<void> {
-  const client = context.pool.at(address);
+export async function emptyFiles(node: Peer, context: StepContext): Promise<void> {
+  const client = context.pool.at(node);
   let info: InfoFields = new Map();
   const untilIdle = (): Promise<void> =>
     poll(
@@ -34,7 +36,7 @@ export async function emptyFiles(address: Address, context: StepContext): Promis
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const file = info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file';
-    const message = `The ${file} of ${formatAddress(address)} may still have keys: ${error.message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
+    const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${error.message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
     context.emit({ type: 'note', severity: 'warning', message });
   }
 }

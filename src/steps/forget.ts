@@ -66,7 +66,7 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
   try {
     const command = ['CLUSTER', 'NODES'];
-    const reply = await pool.at(node.address).demand(command, { repeatable: true, timeoutMs: patienceMs });
+    const reply = await pool.at(node).demand(command, { repeatable: true, timeoutMs: patienceMs });
     return { node, lines: parseNodes(String(reply)) };
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth') throw error;
@@ -122,11 +122,11 @@ function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]):
     : `${formatAddress(outdated.node.address)} still lists slots for it`;
 }
 
-async function sendForget({ id }: Forget, { address }: NodeRef, { pool }: StepContext): Promise<void> {
+async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext): Promise<void> {
   const command = ['CLUSTER', 'FORGET', id];
-  const [reply] = await pool.at(address).pipeline([command], { repeatable: true });
+  const [reply] = await pool.at(node).pipeline([command], { repeatable: true });
   if (!(reply instanceof ReplyError)) return;
   // The node may already be forgotten, and a replica that is about to follow another master does not know that yet.
   if (isUnknownNode(reply.message) || isOwnMaster(reply.message)) return;
-  throw refusal(address, command, reply);
+  throw refusal(node.address, command, reply);
 }

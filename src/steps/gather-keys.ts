@@ -44,7 +44,7 @@ export async function gatherKeys(
   step: GatherKeys,
   context: StepContext,
 ): Promise<'done' | 'already' | GatherKeys> {
-  const [source, owner] = [context.pool.at(step.source.address), context.pool.at(step.target.address)];
+  const [source, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
   const [lines, ownerLine] = await Promise.all([fetchNodes(source), fetchOwnNode(owner)]);
   const own = ownLineOf(lines);
   // A replica has no keys that its master lacks.

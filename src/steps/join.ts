@@ -9,7 +9,7 @@ import type { NodeRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
-import { askNode, askPatiently } from '../survey/survey.ts';
+import { askNode, askPatiently } from '../survey/ask-node.ts';
 import { introduce } from './meet/run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
@@ -35,7 +35,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
     context,
     async (elapsedMs) => {
       rounds++;
-      const own = await askPatiently(context.pool, [step.node.address]);
+      const own = await askPatiently(context.pool, [step.node]);
       if (typeof own === 'string') return own;
       const looks = await Promise.all(step.members.map((member) => look(member, context)));
       const members = stillMembers(looks, own);
@@ -63,7 +63,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
 
 async function look(member: NodeRef, { pool }: StepContext): Promise<Member> {
   try {
-    return { member, view: await askNode(pool, member.address) };
+    return { member, view: await askNode(pool, member) };
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth') throw error;
     return { member, view: undefined };

@@ -13,7 +13,7 @@ export async function openSlotsBetween(
   { source, target, slots }: OpenSlots,
   { pool }: StepContext,
 ): Promise<'done' | 'already'> {
-  const [giver, taker] = [pool.at(source.address), pool.at(target.address)];
+  const [giver, taker] = [pool.at(source), pool.at(target)];
   const [own, other] = await Promise.all([fetchOwnNode(giver), fetchOwnNode(taker)]);
   if (!isMaster(own)) return 'already';
   const given = SlotSet.fromRanges(own.slots);
@@ -31,7 +31,7 @@ export async function closeSlots(
   { node, state, otherId, slots }: CloseSlots,
   { pool }: StepContext,
 ): Promise<'done' | 'already'> {
-  const client = pool.at(node.address);
+  const client = pool.at(node);
   const own = await fetchOwnNode(client);
   if (!isMaster(own)) return 'already';
   const wanted = SlotSet.fromRanges(slots);
@@ -48,7 +48,7 @@ export async function closeOnReplica(
   { replica, master, slots }: CloseOnReplica,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const [follower, leader] = [context.pool.at(replica.address), context.pool.at(master.address)];
+  const [follower, leader] = [context.pool.at(replica), context.pool.at(master)];
   const wanted = SlotSet.fromRanges(slots);
   const leftOpen = async (): Promise<number[]> => {
     // Query the replica first: a change that is being replicated has then already reached the master.

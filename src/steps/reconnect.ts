@@ -13,8 +13,8 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
+import { askPatiently } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
-import { askPatiently } from '../survey/survey.ts';
 import { introduce } from './meet/run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
@@ -35,10 +35,7 @@ export async function reconnect(
   await poll(
     context,
     async () => {
-      const views = await askPatiently(
-        context.pool,
-        nodes.map(({ address }) => address),
-      );
+      const views = await askPatiently(context.pool, nodes);
       if (typeof views === 'string') return views;
       mayBeBanned = forgotten === true && views.some((view) => gossipsForgottenNodes(versionFrom(view)));
       masters.push(...nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? []))));
@@ -67,10 +64,7 @@ async function connectAll(
     context,
     async (elapsedMs) => {
       rounds++;
-      const views = await askPatiently(
-        context.pool,
-        nodes.map(({ address }) => address),
-      );
+      const views = await askPatiently(context.pool, nodes);
       if (typeof views === 'string') return views;
       const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
       const index = apart.findIndex(({ length }) => length > 0);

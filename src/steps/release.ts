@@ -5,16 +5,16 @@
 
 import type { Release } from '../plan/steps/release.ts';
 import type { StepContext } from '../runtime/context.ts';
-import { askNode } from '../survey/survey.ts';
+import { askNode } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { join } from './join.ts';
 
 export async function release({ node, members }: Release, context: StepContext): Promise<'done' | 'already'> {
-  const view = await askNode(context.pool, node.address);
+  const view = await askNode(context.pool, node);
   const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
   if (isReplica) {
-    await context.pool.at(node.address).demand(['CLUSTER', 'RESET', 'SOFT']);
-    await emptyFiles(node.address, context);
+    await context.pool.at(node).demand(['CLUSTER', 'RESET', 'SOFT']);
+    await emptyFiles(node, context);
   }
   const joined = await join({ kind: 'join', node, members }, context);
   return isReplica ? 'done' : joined;

@@ -1,5 +1,7 @@
 /** Sets cluster-replica-no-failover on nodes that replicate a master whose data they lack. */
+
 import type { Reply } from '../client/command.ts';
+import { peerOfLine } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
@@ -9,8 +11,8 @@ import type { NodeLine } from '../protocol/text/nodes.ts';
 import { keepsForeignOffset, versionOf } from '../protocol/text/server-replies.ts';
 import { Interrupted, poll, type StepContext } from '../runtime/context.ts';
 import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
+import { askPatiently } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
-import { askPatiently } from '../survey/survey.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,
@@ -46,9 +48,9 @@ export async function nodesToHold(
     ['INFO', 'replication'],
   ];
   const holds = await Promise.all(
-    nodes.map(async ({ address }) => {
+    nodes.map(async (node) => {
       const answers = await pool
-        .at(address)
+        .at(node)
         .pipeline(questions, { repeatable: true })
         .catch((error: unknown): Reply[] => {
           if (error instanceof TribError) return [];
@@ -75,7 +77,7 @@ async function untilSynchronised(node: NodeRef, context: StepContext): Promise<v
       context,
       async (elapsedMs) => {
         if ((await presenceOf(node, context)) === 'gone') return undefined;
-        const views = await askPatiently(context.pool, [node.address]);
+        const views = await askPatiently(context.pool, [node]);
         if (typeof views === 'string') return views;
         const [view] = views;
         const own = view?.lines.find(({ id }) => id === view.id);
@@ -106,7 +108,7 @@ async function lineOfMaster(
   const seen = seenByReplica.find((line) => line.id === id);
   if (seen === undefined) return undefined;
   try {
-    const own = ownLineOf(await fetchNodes(pool.at({ host: seen.ip, port: seen.port })));
+    const own = ownLineOf(await fetchNodes(pool.at(peerOfLine(seen))));
     return own?.id === id ? own : seen;
   } catch (error) {
     if (error instanceof TribError) return seen;

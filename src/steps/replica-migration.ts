@@ -11,7 +11,7 @@ export async function replicaMigration(
   const wanted = allow ? 'yes' : 'no';
   if (allow && (await presenceOf(node, context)) === 'gone') return 'already';
   const question = ['CONFIG', 'GET', allowMigration];
-  const reply = await context.pool.at(node.address).demand(question, { repeatable: true });
+  const reply = await context.pool.at(node).demand(question, { repeatable: true });
   const value = Array.isArray(reply) ? reply[1] : undefined;
   if (String(value) === wanted) return 'already';
   await setDirective(node, allowMigration, wanted, context);

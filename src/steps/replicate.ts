@@ -9,13 +9,13 @@ export async function replicate(
   { node, master }: Replicate,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const view = await askLoadedNode(context, node.address);
+  const view = await askLoadedNode(context, node);
   if (view.lines.find(({ id }) => id === node.id)?.masterId === master.id) return 'already';
   const command = ['CLUSTER', 'REPLICATE', master.id];
   await poll(
     context,
     async () => {
-      const [reply] = await context.pool.at(node.address).pipeline([command], { repeatable: true });
+      const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
       if (!(reply instanceof ReplyError)) return undefined;
       if (isUnknownNode(reply.message)) return reply;
       throw refusal(node.address, command, reply);

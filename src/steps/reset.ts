@@ -10,8 +10,8 @@ import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
-import { presenceOf } from '../runtime/temporary-settings.ts';
-import { askNode } from '../survey/survey.ts';
+import { displacementOf, presenceOf } from '../runtime/temporary-settings.ts';
+import { askNode } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 
 /**
@@ -24,11 +24,15 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   const name = formatAddress(node.address);
   const view = await viewOf(node, context);
   if (view === undefined) {
-    const message = `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET SOFT on it.`;
+    const other = await displacementOf(node, context);
+    const message =
+      other === undefined
+        ? `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET SOFT on it.`
+        : `${other.message} It was not reset.`;
     context.emit({ type: 'note', severity: 'warning', message });
     return 'already';
   }
-  // Another node may use the address by now.
+  // A hard reset has given it another ID.
   if (view.id !== node.id) return 'already';
   const own = view.lines.find(({ id }) => id === node.id);
   const alone = view.lines.length === 1 && own?.masterId === undefined && own?.slots.length === 0;
@@ -44,11 +48,11 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   }
   // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
   const command = ['CLUSTER', 'RESET', gossipsForgottenNodes(versionFrom(view)) ? 'HARD' : 'SOFT'];
-  const client = context.pool.at(node.address);
+  const client = context.pool.at(node);
   // Pipelined, so that no client gets a reply in between.
   const [reply] = await client.pipeline([command, ...killCommands], { repeatable: true });
   if (reply instanceof ReplyError) throw refusal(node.address, command, reply);
-  await emptyFiles(node.address, context);
+  await emptyFiles(node, context);
   return 'done';
 }
 
@@ -56,7 +60,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
 async function viewOf(node: NodeRef, context: StepContext): Promise<NodeView | undefined> {
   if ((await presenceOf(node, context)) === 'gone') return undefined;
   try {
-    return await askNode(context.pool, node.address);
+    return await askNode(context.pool, node);
   } catch (error) {
     if (error instanceof ConnectionLost) return undefined;
     throw error;

@@ -26,7 +26,7 @@ const slotsAtOnce = 16;
 
 /** Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. */
 export async function rollBack(step: RollBack, context: StepContext): Promise<'done' | 'already' | RollBack> {
-  const [holder, owner] = [context.pool.at(step.source.address), context.pool.at(step.target.address)];
+  const [holder, owner] = [context.pool.at(step.source), context.pool.at(step.target)];
   const [lines, ofOwner] = await Promise.all([fetchNodes(holder), fetchOwnNode(owner)]);
   const ofHolder = ownLineOf(lines);
   if (!isMaster(ofHolder) || !isMaster(ofOwner)) {
@@ -47,7 +47,7 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<'d
     await SizeGuard.of(ends, unpaced),
     unpaced,
   );
-  const guard = context.guards?.of(owner.address);
+  const guard = context.guards?.of(owner);
   await guard?.settle(context);
   // Replicas leave a master that has no slot.
   const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
@@ -65,7 +65,7 @@ async function returnKeys(
   drainer: SlotDrainer,
   { pool, clock }: StepContext,
 ): Promise<void> {
-  const [holder, owner] = [pool.at(source.address), pool.at(target.address)];
+  const [holder, owner] = [pool.at(source), pool.at(target)];
   const owned = SlotSet.fromRanges((await fetchOwnNode(owner))?.slots ?? []);
   const left = new SlotSet(slots);
   await demandAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));

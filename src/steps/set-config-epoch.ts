@@ -9,7 +9,7 @@ export async function setConfigEpoch(
   context: StepContext,
 ): Promise<'done' | 'already'> {
   const command = ['CLUSTER', 'SET-CONFIG-EPOCH', step.epoch];
-  const [reply] = await context.pool.at(step.node.address).pipeline([command]);
+  const [reply] = await context.pool.at(step.node).pipeline([command]);
   if (!(reply instanceof ReplyError)) return 'done';
   // A node with an epoch or known nodes resolves collisions itself.
   if (hasEpoch(reply.message)) return 'already';

@@ -12,22 +12,27 @@ import type { StepContext } from '../runtime/context.ts';
 export const notSaved = 'OK until the next restart: it has no configuration file';
 
 export async function setNodeTimeout(
-  { node: { address }, timeoutMs }: SetNodeTimeout,
+  { node, timeoutMs }: SetNodeTimeout,
   { pool, emit }: StepContext,
 ): Promise<'done'> {
   const set = ['CONFIG', 'SET', 'cluster-node-timeout', timeoutMs];
   const rewrite = ['CONFIG', 'REWRITE'];
   try {
-    const client = pool.at(address);
+    const client = pool.at(node);
     await client.demand(set, { repeatable: true });
     const [kept] = await client.pipeline([rewrite], { repeatable: true });
     if (kept instanceof ReplyError && !hasNoConfigFile(kept.message)) {
-      throw refusal(address, rewrite, kept);
+      throw refusal(node.address, rewrite, kept);
     }
-    emit({ type: 'replied', node: address, ok: true, reply: kept instanceof ReplyError ? notSaved : 'OK' });
+    emit({
+      type: 'replied',
+      node: node.address,
+      ok: true,
+      reply: kept instanceof ReplyError ? notSaved : 'OK',
+    });
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
-    emit({ type: 'replied', node: address, ok: false, reply: error.message });
+    emit({ type: 'replied', node: node.address, ok: false, reply: error.message });
   }
   return 'done';
 }

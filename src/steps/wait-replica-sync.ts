@@ -10,7 +10,7 @@ import type { WaitReplicaSync } from '../plan/steps/wait-replica-sync.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
 import { presenceOf } from '../runtime/temporary-settings.ts';
-import { askPatiently } from '../survey/survey.ts';
+import { askPatiently } from '../survey/ask-node.ts';
 
 export async function waitReplicaSync(
   { replica, master }: WaitReplicaSync,
@@ -22,14 +22,14 @@ export async function waitReplicaSync(
     context,
     async () => {
       rounds++;
-      const views = await askPatiently(context.pool, [replica.address]);
+      const views = await askPatiently(context.pool, [replica]);
       if (typeof views === 'string') return tell(views, context);
       const [ofReplica] = views;
       refuseReplaced(ofReplica, master);
       if (goal === undefined) {
         if ((await presenceOf(master, context)) === 'gone')
           return tell(`its master ${nameOfRef(master)} does not answer`, context);
-        const ofMaster = await askPatiently(context.pool, [master.address]);
+        const ofMaster = await askPatiently(context.pool, [master]);
         if (typeof ofMaster === 'string') return tell(ofMaster, context);
         goal = ofMaster[0]?.replication.offset;
       }

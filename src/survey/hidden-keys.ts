@@ -27,7 +27,7 @@ export async function countHiddenKeys(
   node: ClusterNode,
 ): Promise<ReadonlyMap<number, number>> {
   if (node.view === undefined || !hidesUnownedKeys(versionFrom(node.view))) return new Map();
-  const hidden = await askHiddenTotal(pool.at(node.address));
+  const hidden = await askHiddenTotal(pool.at(node));
   if (hidden <= 0) return new Map();
   const visible = SlotSet.fromRanges(node.slots);
   for (const { slot } of node.importing) visible.add(slot);
@@ -63,10 +63,10 @@ function sumOf(counts: readonly Reply[]): number {
   return counts.reduce<number>((sum, count) => sum + Number(count), 0);
 }
 
-async function countInSnapshot(pool: ClientPool, { address }: ClusterNode): Promise<Map<number, number>> {
+async function countInSnapshot(pool: ClientPool, node: ClusterNode): Promise<Map<number, number>> {
   const counts = new Map<number, number>();
   const scanner = new RdbScanner({ anyVersion: true });
-  const snapshot = await readSnapshot(pool.at(address, 'snapshot'), {
+  const snapshot = await readSnapshot(pool.at(node, 'snapshot'), {
     clock: pool.clock,
     silenceMs,
   });

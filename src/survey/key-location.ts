@@ -1,7 +1,9 @@
 /** Finds the node that has a key, following redirections as a client does, and reads its type and size. Only reads. */
+
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import { type NodeClient, NoSuchDatabase } from '../client/node-client.ts';
-import { migrationsIn } from '../cluster/migrations.ts';
+import type { Peer } from '../client/peer.ts';
+import type { ClientPool } from '../client/pool.ts';
 import { describeState } from '../cluster/node-state.ts';
 import {
   answeringNodes,
@@ -11,12 +13,10 @@ import {
   replicasOf,
   type Topology,
 } from '../cluster/topology.ts';
-import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
-import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import type { Address } from '../protocol/text/addresses.ts';
 import { isRedirection } from '../protocol/text/server-replies.ts';
+import type { KeyRouter } from './key-router.ts';
 
 interface Value {
   /** As TYPE replies: "none" if the key does not exist. Null if that is unknown. */
@@ -51,55 +51,54 @@ const lengthCommands: Readonly<Record<string, string>> = {
   vectorset: 'VCARD',
 };
 
-/** While a slot changes its owner, both ends may redirect to each other for a moment. */
-const maxRedirections = 16;
-const pauseMs = 10;
+interface Surveyed {
+  readonly topology: Topology;
+  readonly router: KeyRouter;
+  readonly pool: ClientPool;
+}
 
 /** Throws a TribError if access is denied or the database does not exist; other failures are part of the result. */
 export async function locateKey(
   key: Buffer,
-  topology: Topology,
-  connect: (address: Address) => NodeClient,
-  clock: Clock,
+  database: number,
+  { topology, router, pool }: Surveyed,
 ): Promise<KeyLocation> {
   const slot = keySlot(key.latin1Slice());
-  let [owner] = topology.nodes
-    .filter(({ slots }) => includes(slots, slot))
-    .sort((a, b) => b.configEpoch - a.configEpoch);
-  let importer: ClusterNode | undefined;
-  const located = (value: Value, holder: ClusterNode | undefined, error: string | null): KeyLocation => ({
-    key: key.toString(),
-    slot,
-    master: nameOf(owner),
-    replicas: replicasOf(topology, owner?.id ?? '')
-      .map(nameOfNode)
-      .sort(),
-    movingTo: nameOf(importer ?? targetOf(slot, owner, topology)),
-    foundOn: nameOf(holder),
-    ...value,
-    error,
-  });
-  const failed = (error: string): KeyLocation =>
-    located({ type: null, bytes: null, length: null }, undefined, error);
+  const nameOf = (peer: Peer | undefined): string | null => (peer === undefined ? null : nameOfNode(peer));
+  let importer: Peer | undefined;
+  const located = (value: Value, holder: Peer | undefined, error: string | null): KeyLocation => {
+    const owner = router.of(slot);
+    const target = importer ?? router.importerOf(slot);
+    return {
+      key: key.toString(),
+      slot,
+      master: nameOf(owner),
+      replicas: replicasOf(topology, owner?.id ?? '')
+        .map(nameOfNode)
+        .sort(),
+      movingTo: target === owner ? null : nameOf(target),
+      foundOn: nameOf(holder),
+      ...value,
+      error,
+    };
+  };
   try {
-    for (let redirections = 0; redirections < maxRedirections; redirections++) {
-      // A slot that moved during the survey seems to have no owner.
-      const node = importer ?? owner ?? (answeringNodes(topology)[0] as ClusterNode);
-      if (node.view === undefined) return failed(`${nameOfNode(node)} ${describeState(topology, node)}.`);
-      const value = await readValue(connect(node.address), key, node === importer);
-      if (!(value instanceof ReplyError))
-        return located(value, value.type === 'none' ? undefined : node, null);
-      const next = nodeIn(value, topology) ?? targetOf(slot, node, topology);
-      if (next === undefined)
-        return failed(`${nameOfNode(node)} redirects to an unknown node: ${value.message}`);
-      [owner, importer] = value.code === 'ASK' ? [node, next] : [next, undefined];
-      await delay(clock, redirections * pauseMs);
-    }
-    return failed(`The nodes redirect slot ${slot} to each other.`);
+    // A slot that moved during the survey seems to have no owner.
+    const start = answeringNodes(topology)[0] as ClusterNode;
+    return await router.visit(slot, start, pool.clock, async (peer, isAsking) => {
+      importer = isAsking ? peer : undefined;
+      const node = nodeById(topology, peer.id);
+      if (node !== undefined && node.view === undefined)
+        throw new TribError('connect', `${nameOfNode(node)} ${describeState(topology, node)}.`);
+      const value = await readValue(pool.at(peer).in(database), key, isAsking);
+      return value instanceof ReplyError
+        ? value
+        : located(value, value.type === 'none' ? undefined : peer, null);
+    });
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth' || error instanceof NoSuchDatabase)
       throw error;
-    return failed(error.message);
+    return located({ type: null, bytes: null, length: null }, undefined, error.message);
   }
 }
 
@@ -127,28 +126,4 @@ async function readValue(client: NodeClient, key: Buffer, asking: boolean): Prom
       length,
     }
   );
-}
-
-/** The node in "MOVED 3999 10.0.0.1:6379". */
-function nodeIn({ message }: ReplyError, { nodes }: Topology): ClusterNode | undefined {
-  const endpoint = message.split(' ')[2];
-  return nodes.find(({ id, ip, hostname, address, view }) => {
-    const { port } = view?.lines.find((line) => line.id === id) ?? address;
-    return [ip, hostname, address.host].some((host) => host !== '' && `${host}:${port}` === endpoint);
-  });
-}
-
-function targetOf(slot: number, owner: ClusterNode | undefined, topology: Topology): ClusterNode | undefined {
-  const id =
-    owner?.migrating.find((open) => open.slot === slot)?.nodeId ??
-    migrationsIn(topology)?.find(({ slots }) => includes(slots, slot))?.targetId;
-  return id === undefined || id === owner?.id ? undefined : nodeById(topology, id);
-}
-
-function includes(ranges: readonly SlotRange[], slot: number): boolean {
-  return ranges.some(({ first, last }) => first <= slot && slot <= last);
-}
-
-function nameOf(node: ClusterNode | undefined): string | null {
-  return node === undefined ? null : nameOfNode(node);
 }

@@ -9,9 +9,9 @@ import { measureSlots } from './measure-slots.ts';
 
 /** By ID of the master. Throws a TribError. */
 export async function askMemory(pool: ClientPool, topology: Topology): Promise<ReadonlyMap<string, Memory>> {
-  const entries = answeringMasters(topology).map(async ({ id, address }) => {
-    const reply = await pool.at(address).demand(['INFO', 'memory'], { repeatable: true });
-    return [id, memoryOf(parseInfo(String(reply)))] as const;
+  const entries = answeringMasters(topology).map(async (node) => {
+    const reply = await pool.at(node).demand(['INFO', 'memory'], { repeatable: true });
+    return [node.id, memoryOf(parseInfo(String(reply)))] as const;
   });
   return new Map(await Promise.all(entries));
 }

@@ -25,9 +25,10 @@ export async function measureSlots(
 ): Promise<Float64Array> {
   const loads = new Float64Array(SLOT_COUNT);
   await Promise.all(
-    mastersOf(topology).map(async ({ address, slots, view }) => {
+    mastersOf(topology).map(async (node) => {
+      const { slots, view } = node;
       if (view === undefined || view.keyCount === 0) return;
-      const client = pool.at(address);
+      const client = pool.at(node);
       const own = [...SlotSet.fromRanges(slots)];
       for (const database of await databasesOf(client)) {
         for (let at = 0; at < own.length; at += batchSlots)

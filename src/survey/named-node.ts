@@ -1,11 +1,11 @@
 /** Finds the node that an operator names: by ID, ID prefix, address, or any host name that leads to it. */
-import { lookup } from 'node:dns/promises';
 import type { ClientPool } from '../client/pool.ts';
 import { findMaster, nodesMatching, onlyMatch } from '../cluster/find-node.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, parseAddress } from '../protocol/text/addresses.ts';
-import { askNode } from './survey.ts';
+import { ipsOf, SharedAddress } from './addresses.ts';
+import { findNodeAt } from './ask-node.ts';
 
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export async function nodeNamed(pool: ClientPool, topology: Topology, word: string): Promise<ClusterNode> {
@@ -26,16 +26,16 @@ export async function nodesNamed(
   const word = given.trim();
   const matching = nodesMatching(topology, word);
   if (matching.length > 0 || /^[0-9a-f]*$/i.test(word)) return matching;
-  if (!word.includes(':')) return onHost(topology.nodes, word);
+  if (!word.includes(':')) return onHost(pool, topology.nodes, word);
   try {
     const address = parseAddress(word);
-    const found = await atAddress(topology.nodes, address);
+    const found = await atAddress(pool, topology.nodes, address);
     if (found.length > 0) return found;
     // A machine has several addresses, and the cluster knows only one of them.
-    const { id } = await askNode(pool, address);
+    const { id } = await findNodeAt(pool, address);
     return topology.nodes.filter((node) => node.id === id);
   } catch (error) {
-    if (error instanceof TribError) return [];
+    if (error instanceof TribError && !(error instanceof SharedAddress)) return [];
     throw error;
   }
 }
@@ -44,32 +44,31 @@ type Located = Pick<ClusterNode, 'address'> & Partial<Pick<ClusterNode, 'ip' | '
 
 /** The nodes at this address, under whichever name. They need not answer. */
 export function atAddress<Node extends Located>(
+  pool: ClientPool,
   nodes: readonly Node[],
   { host, port }: Address,
 ): Promise<Node[]> {
   return onHost(
+    pool,
     nodes.filter(({ address }) => address.port === port),
     host,
   );
 }
 
 /** The nodes on this host, under whichever name. They need not answer. */
-export async function onHost<Node extends Located>(nodes: readonly Node[], host: string): Promise<Node[]> {
+export async function onHost<Node extends Located>(
+  pool: ClientPool,
+  nodes: readonly Node[],
+  host: string,
+): Promise<Node[]> {
   if (nodes.length === 0) return [];
-  const wanted = new Set([host.toLowerCase(), ...(await ipsOf(host))]);
+  const wanted = new Set([host.toLowerCase(), ...(await ipsOf(pool, host))]);
   const names = await Promise.all(
     nodes.map(async ({ address, ip = '', hostname = '' }) => [
       address.host,
       hostname,
-      ...(ip === '' ? await ipsOf(address.host) : [ip]),
+      ...(ip === '' ? await ipsOf(pool, address.host) : [ip]),
     ]),
   );
   return nodes.filter((_, at) => names[at]?.some((name) => name !== '' && wanted.has(name.toLowerCase())));
-}
-
-/** Empty if the name does not resolve. */
-async function ipsOf(host: string): Promise<string[]> {
-  if (host === '') return [];
-  const found = await lookup(host, { all: true }).catch(() => []);
-  return found.map(({ address }) => address);
 }

@@ -1,4 +1,5 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
+import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
 import type { ClusterNode, Refusal, Silence, Topology } from '../cluster/topology.ts';
@@ -54,15 +55,12 @@ export function loadedPercentIn(info: InfoFields): number | undefined {
 }
 
 /** The error for a server without cluster mode. Sentinels show among the clients of the servers that they watch. */
-export async function notClustered(pool: ClientPool, address: Address): Promise<NodeRefuses> {
-  const clients = await pool
-    .at(address)
-    .call(['CLIENT', 'LIST'])
-    .catch(() => '');
+export async function notClustered(client: NodeClient): Promise<NodeRefuses> {
+  const clients = await client.call(['CLIENT', 'LIST']).catch(() => '');
   const hosts = sentinelHostsIn(String(clients));
   return new NodeRefuses(
     'not-clustered',
-    `[ERR] Node ${formatAddress(address)} is not configured as a cluster node.`,
+    `[ERR] Node ${formatAddress(client.address)} is not configured as a cluster node.`,
     {
       hint:
         hosts.length === 0
@@ -80,7 +78,7 @@ export async function withKeysBySlot(pool: ClientPool, topology: Topology): Prom
   const count = async (node: ClusterNode): Promise<ClusterNode> => {
     if (!unplaced.has(node) || node.view === undefined) return node;
     try {
-      const counts = await countKeys(pool.at(node.address), slots);
+      const counts = await countKeys(pool.at(node), slots);
       const keysBySlot = new Map([...counts.entries()].filter(([, keys]) => keys > 0));
       return { ...node, view: { ...node.view, keysBySlot } };
     } catch (error) {

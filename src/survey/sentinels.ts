@@ -1,9 +1,15 @@
 /** Surveys a group: queries all Sentinels, then all masters and replicas that they list. Only reads. */
+
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { NodeClient, RequestOptions } from '../client/node-client.ts';
+import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { describeServer, OtherServer } from '../client/proof.ts';
+import type { Clock } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
-import { infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
 import {
   type InstanceFields,
   instanceAddress,
@@ -16,12 +22,15 @@ import {
   type Group,
   groupOf,
   type ListedSentinel,
+  type ListedServer,
+  lastSeen,
   listedServers,
   type MasterView,
   type SentinelNode,
   type Server,
   type ServerView,
 } from '../sentinel/group.ts';
+import { type FoundServer, findServer } from './addresses.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
@@ -49,6 +58,7 @@ export async function surveyGroup(
   seeds: readonly Address[],
   timeoutMs = surveyTimeoutMs,
 ): Promise<Group> {
+  const startMs = pool.clock.monotonicMs();
   const given = new Map(seeds.map(({ host, port }) => [formatAddress({ host, port }), { host, port }]));
   const found = await Promise.all([...given.values()].map((seed) => askOrSilence(pool, seed, timeoutMs)));
   const sentinels = onceEach(found);
@@ -70,7 +80,11 @@ export async function surveyGroup(
   }
   const servers = await Promise.all(
     listedServers(sentinels).map(
-      async (address) => [formatAddress(address), await serverOrSilence(pool, address, timeoutMs)] as const,
+      async (address) =>
+        [
+          formatAddress(address),
+          await serverOrSilence(pool, address, timeoutMs, { sentinels, startMs }),
+        ] as const,
     ),
   );
   return groupOf(first.address, sentinels.map(withListedId(sentinels)), new Map(servers));
@@ -148,12 +162,13 @@ function silenceOf(error: unknown): string {
 
 /** Throws a TribError. */
 async function askSentinel(pool: ClientPool, address: Address, timeoutMs: number): Promise<SentinelNode> {
-  const client = pool.at(address);
+  const client = pool.whoeverIsAt(address);
   const options = { repeatable: true, timeoutMs };
   const [server = null, sentinel = null, id, masters] = await client.pipeline(sentinelQuestions, options);
   const serverInfo = parseInfo(textOf(address, ['INFO'], server));
   if (!isSentinelInfo(serverInfo))
     throw new TribError('failed', `${formatAddress(address)} is not a Sentinel.`);
+  client.noteRunId(serverInfo.get('run_id'));
   const listed = parseInstances(masters);
   const lists = await client.pipeline(
     listed.flatMap((fields) => {
@@ -190,6 +205,7 @@ function masterView(
     name: fields.get('name') ?? '',
     address: instanceAddress(fields),
     flags: instanceFlags(fields),
+    seen: seenIn(fields),
     silentMs: silentMs(fields),
     configEpoch: number('config-epoch'),
     quorum: number('quorum'),
@@ -204,6 +220,7 @@ function masterView(
     replicas: parseInstances(replicas).map((one) => ({
       address: instanceAddress(one),
       flags: instanceFlags(one),
+      seen: seenIn(one),
       silentMs: silentMs(one),
       priority: instanceNumber(one, 'slave-priority'),
     })),
@@ -216,36 +233,107 @@ function silentMs(fields: InstanceFields): number {
   return hasReplied ? instanceNumber(fields, 'last-ok-ping-reply') : Number.POSITIVE_INFINITY;
 }
 
+function seenIn(fields: InstanceFields): ListedServer['seen'] {
+  const [runId, agoMs] = [fields.get('runid') ?? '', instanceNumber(fields, 'info-refresh')];
+  return runId === '' ? undefined : { runId, agoMs };
+}
+
+/** The lists of Sentinels, which are not older than the monotonic time `startMs`. */
+interface Listing {
+  readonly sentinels: readonly SentinelNode[];
+  readonly startMs: number;
+}
+
+/**
+ * Throws an OtherServer unless the Sentinels know the server under this address. They learn of a restart only with
+ * their next INFO, so a server that has started since then counts as the one that they mean.
+ */
+function refuseUnlisted(
+  address: Address,
+  info: InfoFields,
+  { sentinels, startMs }: Listing,
+  clock: Clock,
+): void {
+  const seen = lastSeen(sentinels, address);
+  if (seen === undefined || seen.runId === info.get('run_id')) return;
+  // The uptime is the difference of two whole seconds.
+  const uptimeMs = ((infoNumber(info, 'uptime_in_seconds') ?? 0) - 1) * 1000;
+  if (uptimeMs > seen.agoMs + clock.monotonicMs() - startMs)
+    throw new OtherServer(address, describeServer(info), `${shortId(seen.runId)}, which the Sentinels watch`);
+}
+
+/** Returns the master or replica that a group has just listed. Throws a TribError. */
+export async function findListedServer(
+  pool: ClientPool,
+  { sentinels }: Group,
+  { address }: Pick<Server, 'address'>,
+  options?: RequestOptions,
+): Promise<FoundServer> {
+  const startMs = pool.clock.monotonicMs();
+  const server = await findServer(pool, address, options);
+  refuseUnlisted(address, server.info, { sentinels, startMs }, pool.clock);
+  return server;
+}
+
+/** Returns a Sentinel that a group has just listed. Throws a TribError. */
+export async function findListedSentinel(pool: ClientPool, listed: SentinelNode): Promise<Peer> {
+  const found = listed.view === undefined ? await askSentinel(pool, listed.address, surveyTimeoutMs) : listed;
+  if (found.id !== '' && found.id !== listed.id)
+    throw new OtherServer(listed.address, `Sentinel ${shortId(found.id)}`, shortId(listed.id));
+  return peerOfSentinel(found);
+}
+
+/** For a Sentinel that has answered. */
+export function peerOfSentinel({ address, view }: SentinelNode): Peer {
+  return { id: view?.runId ?? '', address };
+}
+
 async function serverOrSilence(
   pool: ClientPool,
   address: Address,
   timeoutMs: number,
+  listing: Listing,
 ): Promise<Pick<Server, 'view' | 'silence'>> {
   try {
-    return { view: await askServer(pool, address, timeoutMs), silence: undefined };
+    const check = (info: InfoFields): void => refuseUnlisted(address, info, listing, pool.clock);
+    return { view: await askView(pool.whoeverIsAt(address), timeoutMs, check), silence: undefined };
   } catch (error) {
     return { view: undefined, silence: silenceOf(error) };
   }
 }
 
 /** Queries a master or replica. Throws a TribError. */
-export async function askServer(
-  pool: ClientPool,
-  address: Address,
-  timeoutMs = surveyTimeoutMs,
+export function askServer(pool: ClientPool, server: Peer, timeoutMs = surveyTimeoutMs): Promise<ServerView> {
+  return askView(pool.at(server), timeoutMs);
+}
+
+/** Like `askServer`, for the process that trib has started at this address. */
+export function askLocalServer(pool: ClientPool, address: Address): Promise<ServerView> {
+  return askView(pool.whoeverIsAt(address), surveyTimeoutMs);
+}
+
+async function askView(
+  client: NodeClient,
+  timeoutMs: number,
+  check?: (server: InfoFields) => void,
 ): Promise<ServerView> {
-  const replies = await pool
-    .at(address)
-    .pipeline([...serverQuestions, ['PING'], ...settingsQuestions], { repeatable: true, timeoutMs });
+  const { address } = client;
+  const replies = await client.pipeline([...serverQuestions, ['PING'], ...settingsQuestions], {
+    repeatable: true,
+    timeoutMs,
+  });
   const ping = replies[serverQuestions.length];
   const [replication = '', keyspace = '', server = ''] = serverQuestions.map((question, index) =>
     textOf(address, question, replies[index] ?? null),
   );
   const info = parseInfo(replication);
   const serverInfo = parseInfo(server);
+  client.noteRunId(serverInfo.get('run_id'));
+  check?.(serverInfo);
   const isMaster = info.get('role') === 'master';
   const port = infoNumber(info, 'master_port');
   return {
+    runId: serverInfo.get('run_id') ?? '',
     role: isMaster ? 'master' : 'replica',
     master: isMaster || port === undefined ? undefined : { host: info.get('master_host') ?? '', port },
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',

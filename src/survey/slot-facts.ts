@@ -59,14 +59,14 @@ async function countOn(
 /** Adds to `found`; returns the total number of keys. */
 async function countSlots(
   pool: ClientPool,
-  { address }: ClusterNode,
+  node: ClusterNode,
   slots: readonly number[],
   found: Map<number, number>,
 ): Promise<number> {
   let sum = 0;
   for (let at = 0; at < slots.length; at += chunkSlots) {
     const chunk = slots.slice(at, at + chunkSlots);
-    const counts = await countKeys(pool.at(address), chunk);
+    const counts = await countKeys(pool.at(node), chunk);
     for (const [index, slot] of chunk.entries()) {
       const count = counts[index] ?? 0;
       if (count > 0) found.set(slot, count);

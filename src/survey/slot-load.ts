@@ -85,7 +85,7 @@ export async function measureLoad(
     slotHolders(topology)
       .filter(({ view }) => view !== undefined)
       .map(async (node) => {
-        const client = pool.at(node.address);
+        const client = pool.at(node);
         const read = async (): Promise<{
           readonly atMs: number;
           readonly counters: ReadonlyMap<number, SlotCounters>;

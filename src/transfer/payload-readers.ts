@@ -44,7 +44,7 @@ async function readsKeysOf(
   target: ClusterNode,
   slot: number,
 ): Promise<boolean | undefined> {
-  const [giver, taker] = [pool.at(source.address), pool.at(target.address)];
+  const [giver, taker] = [pool.at(source), pool.at(target)];
   for (const database of await databasesOf(giver)) {
     const [key] = keysIn(await giver.in(database).demand(listKeys(slot, 1), { repeatable: true }));
     if (key === undefined) continue;

@@ -17,7 +17,10 @@ describe.each(['write', 'end'] as const)('a server that replies with socket.%s',
       });
       await once(server.listen(0, '127.0.0.1'), 'listening');
       const { port } = server.address() as AddressInfo;
-      const connection = await Connection.open({ host: '127.0.0.1', port }, systemClock, 60_000);
+      const connection = await Connection.open({ host: '127.0.0.1', port }, systemClock, {
+        tls: undefined,
+        connectTimeoutMs: 60_000,
+      });
       try {
         expect((await connection.send([['GET', 'a']], 60_000)).map(String)).toEqual([text]);
       } finally {

@@ -168,9 +168,10 @@ describe('NodeClient', () => {
     const server = await serve(() => '+OK\r\n');
     const pool = new ClientPool(defaultClientOptions, systemClock);
     closing.push(() => pool.close());
-    expect(pool.at(server.address)).toBe(pool.at({ ...server.address }));
-    expect(pool.at(server.address)).not.toBe(pool.at(server.address, 'migrate'));
-    const before = pool.at(server.address);
+    const node = { id: '', address: server.address };
+    expect(pool.at(node)).toBe(pool.at({ ...node }));
+    expect(pool.at(node)).not.toBe(pool.at(node, 'migrate'));
+    const before = pool.at(node);
     await before.call(['PING']);
     pool.close();
     await expect(before.call(['PING'], { repeatable: true })).rejects.toBeInstanceOf(ConnectionLost);

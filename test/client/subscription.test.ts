@@ -7,6 +7,7 @@ import { tlsSettings } from '../../src/client/tls.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { findServer } from '../../src/survey/addresses.ts';
 import { Authority } from '../helpers/servers/certificates.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { startServers, until } from '../helpers/servers/servers.ts';
@@ -30,7 +31,7 @@ describe('a subscription', needs('openssl'), () => {
     });
     const pool = new ClientPool({ ...defaultClientOptions, tls }, systemClock);
     try {
-      const node = { host: '127.0.0.1', port };
+      const node = await findServer(pool, { host: '127.0.0.1', port });
       const messages: string[] = [];
       let isLost = false;
       await Subscription.open(pool.at(node, 'subscription'), {

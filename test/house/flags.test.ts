@@ -16,7 +16,7 @@ const usedAs: Readonly<Record<string, RegExp>> = {
     'tls',
   ),
   ...ofSession(['from-pass', 'from-askpass', 'from-user'], 'sourceCredentials'),
-  ...ofSession(['connect-timeout'], 'client'),
+  ...ofSession(['connect-timeout', 'proxy', 'from-proxy'], 'client'),
   json: /\b(?:session\.|\{\s*)mode\b/,
   events: /\b(?:session\.|\{\s*)mode\b/,
   'no-color': /\b(?:session|paint)\b/,

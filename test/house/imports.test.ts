@@ -105,6 +105,22 @@ describe('imports', () => {
     expect(pure.filter((file) => importsOf(file).some((specifier) => ioModules.test(specifier)))).toEqual([]);
   });
 
+  it('leave bare addresses to discovery', () => {
+    const dialing = files.filter((file) =>
+      /\.whoeverIsAt\(|new NodeClient\(/.test(readFileSync(file, 'utf8')),
+    );
+    expect(dialing.map((file) => relative(src, file)).sort(), 'Use pool.at(node)').toEqual([
+      'client/node-client.ts',
+      'client/pool.ts',
+      // Only for SCRIPT KILL.
+      'operations/call/run.ts',
+      'survey/addresses.ts',
+      'survey/ask-node.ts',
+      'survey/sentinels.ts',
+      'testing/node.ts',
+    ]);
+  });
+
   it('keep the library free of the terminal', () => {
     const library = files.filter((file) => roleOf(file) !== 'terminal' && file !== join(src, 'program.ts'));
     expect(wrongImports(library, (_, target) => roleOf(target) === 'terminal')).toEqual([]);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { KeyQueue } from '../../src/steps/import-keys/key-queue.ts';
 
-const target = { host: '127.0.0.1', port: 7000 };
+const target = { id: 'a', address: { host: '127.0.0.1', port: 7000 } };
 
 it('an ended queue still gives its keys, an abandoned one gives none', async () => {
   const [ended, abandoned] = [new KeyQueue(), new KeyQueue()];

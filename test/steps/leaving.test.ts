@@ -37,7 +37,7 @@ async function node(
     if (command === 'INFO' || (command === 'CLUSTER' && sub === 'INFO'))
       return bulk('redis_version:7.0.15\r\ncluster_state:ok\r\n');
     return others(words);
-  });
+  }, idOf(number));
   servers.push(server);
   return { ref: { id: idOf(number), address: server.address, busPort: 0 }, server };
 }

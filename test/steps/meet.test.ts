@@ -1,9 +1,11 @@
 /** Checks which addresses nodes receive for each other if the operator uses host names. */
+
 import { afterEach, expect, it, vi } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { introduce } from '../../src/steps/meet/run.ts';
 import { targetForSource } from '../../src/transfer/migrate/target-for-source.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
@@ -20,7 +22,10 @@ afterEach(async () => {
 });
 
 const start = async (): Promise<number> => {
-  const server = await scriptedServer(([name]) => (name === 'CONFIG' ? '*0\r\n' : '+OK\r\n'));
+  const server = await scriptedServer(([name, part]) => {
+    if (part === 'NODES') return bulk('');
+    return name === 'CONFIG' ? '*0\r\n' : '+OK\r\n';
+  });
   servers.push(server);
   return server.address.port;
 };
@@ -34,8 +39,8 @@ it.each(['localhost', '0.0.0.0'])('MEET and MIGRATE use the address at which %s 
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 1000,
   });
-  expect(servers[0]?.requests).toEqual([`CLUSTER MEET 127.0.0.1 ${second}`]);
-  const [source, target] = [first, second].map((port) => pool.at({ host, port }));
+  expect(servers[0]?.requests).toEqual(['INFO server', `CLUSTER MEET 127.0.0.1 ${second}`]);
+  const [source, target] = [first, second].map((port) => pool.at(ref(port)));
   if (source === undefined || target === undefined) throw new Error('no clients');
   expect(await targetForSource(source, target, undefined)).toEqual({ host: '127.0.0.1', port: second });
 });

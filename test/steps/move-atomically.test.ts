@@ -126,7 +126,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     const cluster = clusterOf([{ number: 1, slots: '0-16383' }, { number: 2 }], { version: '9.1.0' });
     const nodes = cluster.nodes.map((node, index) => ({
       ...node,
-      address: peers.ref(index === 0 ? 'source' : 'target').address,
+      ...peers.ref(index === 0 ? 'source' : 'target'),
       view: node.view && { ...node.view, brand: 'valkey' as const },
     }));
     const plan = { version: PLAN_VERSION, operation: 'drain', seed: cluster.seed } as const;

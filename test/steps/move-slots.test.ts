@@ -249,11 +249,9 @@ describe('moveSlots', () => {
     const { fake, source, target, other } = await startFake();
     fake.assign(4, source, 2);
     other.role = 'master';
-    const stranger = {
-      ...stepOf(source, target, [4]),
-      target: { ...stepOf(source, target, [4]).target, id: 'f'.repeat(40) },
-    };
-    const moving = moveSlots(stranger, running().context);
+    const alone = `${other.id} 127.0.0.1:${other.port}@1 myself,master - 0 0 1 connected`;
+    fake.instead = (node, words) => (node === other && words[1] === 'NODES' ? `+${alone}\r\n` : undefined);
+    const moving = moveSlots(stepOf(source, target, [4]), running().context);
     await expect(moving).rejects.toMatchObject({ code: 'unsafe' });
     expect(fake.log).toEqual([]);
   });

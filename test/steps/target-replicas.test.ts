@@ -37,12 +37,12 @@ async function take(
     if (name !== 'CLUSTER' || part !== 'NODES') return '+OK\r\n';
     const view = views[Math.min(asked++, views.length - 1)];
     return view === undefined ? undefined : bulk(view);
-  });
+  }, replicaId);
   const target = await scriptedServer(([name, part]) => {
     if (name !== 'CLUSTER' || part !== 'NODES') return '+OK\r\n';
     const ofReplica = `${replicaId} 127.0.0.1:${replica.address.port}@2 slave ${targetId} 0 0 9 connected\n`;
     return bulk(targetLine('myself,master', 9, '5 10-20') + ofReplica);
-  });
+  }, targetId);
   servers.push(replica, target);
   const step = {
     kind: 'move-slots' as const,
@@ -51,7 +51,7 @@ async function take(
     slots: [{ first: 5, last: 5 }],
   };
   await untilReplicasKnow(
-    { step, target: pool.at(target.address), targetInfo: new Map([['redis_version', '8.0.6']]) },
+    { step, target: pool.at(step.target), targetInfo: new Map([['redis_version', '8.0.6']]) },
     [5],
     silent,
     {

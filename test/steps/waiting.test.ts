@@ -27,7 +27,7 @@ async function nodeThat(state: (asked: number) => string): Promise<{ ref: NodeRe
     const answer = state(asked);
     if (answer.startsWith('-')) return `${answer}\r\n`;
     return bulk(sub === 'NODES' ? `${id} 127.0.0.1:1@2 myself,master - 0 0 1 connected` : answer);
-  });
+  }, id);
   pool = new ClientPool(defaultClientOptions, systemClock);
   return {
     ref: { id, address: server.address, busPort: 0 },

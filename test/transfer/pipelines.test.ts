@@ -12,7 +12,7 @@ it('encodes the same commands for all keys like any other pipeline', () => {
         db: 0,
         key: Buffer.from(bytes).latin1Slice(),
         commands: commands.map((command) => [...command, Buffer.from(bytes)]),
-        importer: isAsking ? { host: '127.0.0.1', port: 7000 } : undefined,
+        importer: isAsking ? { id: 'a', address: { host: '127.0.0.1', port: 7000 } } : undefined,
       }));
       const expected = pipelineOf(requests);
       const { length, bytes } = pipelineWithKeys(requests, commands);

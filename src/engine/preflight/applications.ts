@@ -31,7 +31,17 @@ export function withLibraries(facts: Facts): Plan {
     for (const name of libraries) planned.add(target.id + name);
     if (libraries.length === 0) return [];
     const isExternal = way === 'import';
-    return [{ kind: 'copy-libraries', source: source.address, isExternal, target: refTo(node), libraries }];
+    const sourceId = source.id || source.info.get('run_id');
+    return [
+      {
+        kind: 'copy-libraries',
+        source: source.address,
+        sourceId,
+        isExternal,
+        target: refTo(node),
+        libraries,
+      },
+    ];
   });
   if (copies.length === 0) return plan;
   const first = plan.steps.findIndex(({ kind }) => kind === 'move-slots' || kind === 'import-keys');

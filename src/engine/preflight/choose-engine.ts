@@ -34,12 +34,13 @@ export async function chooseDialect(
 }
 
 /** The version decides if the node denies COMMAND INFO. */
-async function dialectOf({ address, view }: ClusterNode, pool: ClientPool): Promise<Facts['dialect']> {
+async function dialectOf(node: ClusterNode, pool: ClientPool): Promise<Facts['dialect']> {
+  const { view } = node;
   if (view === undefined) return undefined;
   const version = versionFrom(view);
   if (view.isBundled !== true && migrationList(version) === undefined) return undefined;
   const question = ['COMMAND', 'INFO', ...dialects.map(({ command }) => command)];
-  const [reply] = await pool.at(address).pipeline([question], { repeatable: true });
+  const [reply] = await pool.at(node).pipeline([question], { repeatable: true });
   if (Array.isArray(reply)) return dialects.find((_, index) => Array.isArray(reply[index]))?.brand;
   return view.isBundled === true ? 'valkey' : version.brand;
 }

@@ -2,13 +2,15 @@
 
 import { spareConnections } from '../../client/allowance.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
+import { serverOfPlan } from '../../survey/addresses.ts';
 import { askServer } from './ask-server.ts';
 import { chooseDialect } from './choose-engine.ts';
 import {
@@ -47,8 +49,10 @@ export class Inspector {
   /** Throws a TribError if a server that answered the survey no longer does. */
   async inspect(plan: Plan, topology: Topology): Promise<Facts> {
     const { pool } = this.#tools;
-    const sources = poolOfSource(pool, this.#options.sourceCredentials, this.#options.sourceTls);
-    const connect: Connect = ({ id, address }, purpose) => (id === '' ? sources : pool).at(address, purpose);
+    const sources = poolOfSource(pool, this.#options);
+    const external = new Map<string, Peer>();
+    const connect: Connect = (end, purpose) =>
+      end.id === '' ? sources.at(external.get(nameOf(end)) ?? end, purpose) : pool.at(end, purpose);
     // The survey of the cluster does not include them.
     const joining = plan.steps.flatMap((step) =>
       step.kind === 'join' && nodeById(topology, step.node.id) === undefined ? step.node.id : [],
@@ -57,6 +61,8 @@ export class Inspector {
       id === '' || joining.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
+      for (const [address, id] of plan.steps.flatMap(externalSourcesOf))
+        external.set(formatAddress(address), await serverOfPlan(sources, address, id));
       const dialect = await chooseDialect(present, topology, pool);
       const planned = routesOf(present, topology, dialect === undefined ? 'migrate' : 'atomic');
       const routes = await askRoutes(planned, answers, connect);
@@ -161,4 +167,12 @@ async function askDenials(needs: readonly Need[], connect: Connect): Promise<Den
 
 function nameOf({ id, address }: End): string {
   return id || formatAddress(address);
+}
+
+/** The servers outside the cluster from which a step takes keys, with their IDs. */
+function externalSourcesOf(step: Step): [Address, string | undefined][] {
+  if (step.kind === 'import-keys') return [[step.source, step.sourceId]];
+  return step.kind === 'sync-keys'
+    ? step.sourceMasters.map((address, at) => [address, step.sourceIds?.[at]])
+    : [];
 }

@@ -31,7 +31,7 @@ export async function askOutlook(
   const roles = plan.operation === 'fix' ? before : rolesAfter(plan, topology, staysMaster);
   const quotas = losingReplicas(before, roles)
     .flatMap((id) => nodeById(topology, id)?.view ?? [])
-    .map(async ({ id, address }) => [id, (await askReplicaQuota(pool.at(address))).wanted] as const);
+    .map(async (node) => [node.id, (await askReplicaQuota(pool.at(node))).wanted] as const);
   return { roles, minReplicas: new Map(await Promise.all(quotas)) };
 }
 

@@ -1,10 +1,11 @@
 /** Checks that nodes have room under their maxmemory for the keys that a plan gives them. Pure. */
+
 import { isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { MemoryEstimate } from '../../plan/reports.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   type Facts,
   type Flow,
@@ -107,9 +108,7 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   const remedy = [
     `Raise maxmemory${flows.some(isWritten) ? ', or send fewer keys there' : ''}.`,
     ...(evicts || !flows.some(isWritten) ? ['To proceed anyway, add --allow-eviction.'] : []),
-    ...(canRollBack
-      ? [`To undo the half-done moves: \`trib fix ${formatAddress(plan.seed)} --roll-back\`.`]
-      : []),
+    ...(canRollBack ? [`To undo the half-done moves: \`trib fix ${seedsOf(plan)} --roll-back\`.`] : []),
   ].join(' ');
   return [{ outcome: 'refused', message: `${excess}: it would ${effect}.`, remedy }];
 }

@@ -1,9 +1,8 @@
 /** Checks that nodes which receive keys accept writes, and notes those whose keys no replica will have. Pure. */
 
 import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
-import { describeRemedy } from '../../cluster/remedy.ts';
+import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   type Facts,
   type Flow,
@@ -48,7 +47,7 @@ function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
 
 function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): Objection[] {
   const { name, info, settings, address } = server;
-  const refusals = writeRefusalsOf(info, settings ?? new Map(), address, formatAddress(plan.seed))
+  const refusals = writeRefusalsOf(info, settings ?? new Map(), address, seedsOf(plan))
     .filter(({ code }) => !ignored.includes(code))
     .map(
       ({ reason, remedy }): Objection => ({

@@ -1,13 +1,11 @@
 /** Looks for the keys that no replica was known to have when their master failed. Only reads. */
-import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { slotOwners, type Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { KeyBatch, TargetGuard } from '../../runtime/guards/target-guard.ts';
 import { keyName } from '../../steps/import-keys/migrator.ts';
-import { redirectionIn } from '../../survey/slot-owners.ts';
+import { routerOf } from '../../survey/key-router.ts';
 
 /**
  * The batches that the successor of the guard's master may lack. `former` and `masters`: INFO of that master, if it
@@ -36,20 +34,16 @@ export async function findMissing(
   topology: Topology,
   pool: ClientPool,
 ): Promise<string[]> {
-  const owners = slotOwners(topology);
+  const router = routerOf(topology);
   const isMissing = async (database: number, key: Buffer): Promise<boolean> => {
-    const ask = async (address: Address, ...before: Command[]): Promise<Reply | undefined> => {
-      const asking = pool
-        .at(address)
-        .in(database)
-        .pipeline([...before, ['EXISTS', key]]);
-      return (await asking.catch(() => [])).at(-1);
-    };
-    const owner = owners[keySlot(key.latin1Slice())];
-    if (owner?.view === undefined) return false;
-    const reply = await ask(owner.address);
-    const other = reply instanceof ReplyError ? redirectionIn(reply.message, owner.address) : undefined;
-    return (other === undefined ? reply : await ask(other.address, ['ASKING'])) === 0;
+    const slot = keySlot(key.latin1Slice());
+    const owner = router.of(slot);
+    if (owner === undefined || nodeById(topology, owner.id)?.view === undefined) return false;
+    const asking = router.visit(slot, owner, pool.clock, async (node, isAsking) => {
+      const commands = [...(isAsking ? [['ASKING']] : []), ['EXISTS', key]];
+      return (await pool.at(node).in(database).pipeline(commands)).at(-1);
+    });
+    return (await asking.catch(() => undefined)) === 0;
   };
   const keys = batches.flatMap(({ database, keys: own = [] }) =>
     own.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),

@@ -21,6 +21,6 @@ export function wasQuiet(before: InfoFields, after: InfoFields): boolean {
   });
 }
 
-function callsOf(name: string, info: InfoFields): number {
+export function callsOf(name: string, info: InfoFields): number {
   return Number(/^calls=(\d+)/.exec(info.get(name) ?? '')?.[1] ?? 0);
 }

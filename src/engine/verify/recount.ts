@@ -1,13 +1,15 @@
 /** Counts the keys of a plan on its servers after it has ended. Only reads, and never fails: null means unknown. */
+
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
+import { serverOfPlan } from '../../survey/addresses.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import type { Facts, Flow, Server } from '../preflight/facts.ts';
@@ -36,9 +38,9 @@ export class Recount {
   }
 
   /** The INFO of a node at the first call; undefined if it does not answer. */
-  infoAt(address: Address): Promise<InfoFields | undefined> {
-    const info = this.#infos.get(formatAddress(address)) ?? askInfo(this.pool.at(address));
-    this.#infos.set(formatAddress(address), info);
+  infoAt(node: Peer): Promise<InfoFields | undefined> {
+    const info = this.#infos.get(node.id) ?? askInfo(this.pool.at(node));
+    this.#infos.set(node.id, info);
     return info;
   }
 
@@ -91,9 +93,7 @@ export class Recount {
 
   /** A sync overwrites and deletes keys, and its target may have other masters by now. */
   async #countCluster({ sentKeys, onSource }: Tally): Promise<Counts> {
-    const infos = await Promise.all(
-      slotHolders(await this.topology()).map(({ address }) => this.infoAt(address)),
-    );
+    const infos = await Promise.all(slotHolders(await this.topology()).map((node) => this.infoAt(node)));
     const found =
       infos.length === 0
         ? null
@@ -138,21 +138,27 @@ export class Recount {
     const { plan, options } = this.#facts;
     const step = plan.steps.find((each) => each.kind === 'import-keys');
     if (step === undefined || step.copy) return null;
-    const sources = poolOfSource(this.pool, options.sourceCredentials);
-    const info = await askInfo(sources.at(step.source)).finally(() => sources.close());
+    const sources = poolOfSource(this.pool, options);
+    const info = await serverOfPlan(sources, step.source, step.sourceId)
+      .then(
+        (source) => askInfo(sources.at(source)),
+        () => undefined,
+      )
+      .finally(() => sources.close());
     if (info === undefined) return null;
     const imported = infoDatabases(info).filter(({ database }) => databasesOfStep(step).includes(database));
     return sumOf(imported.map(({ keys }) => keys));
   }
 
-  /** The address of the server, or of its successor; undefined if its shard has no master that answers. */
-  async #masterOf({ id, address }: Server): Promise<Address | undefined> {
-    if ((await this.infoAt(address))?.get('role') === 'master') return address;
+  /** The server or its successor; undefined if its shard has no master that answers. */
+  async #masterOf(server: Server): Promise<Peer | undefined> {
+    if ((await this.infoAt(server))?.get('role') === 'master') return server;
+    const { id, address } = server;
     const { plan, topology } = this.#facts;
     const replicas = topology.nodes.filter(({ masterId }) => masterId === id);
     const master = { id, address, busPort: 0 };
     const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);
-    return successor.id === id ? undefined : successor.address;
+    return successor.id === id ? undefined : successor;
   }
 }
 

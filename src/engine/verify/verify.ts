@@ -2,8 +2,10 @@
  * Accounts for the keys of a plan after it has ended, and finds losses. Clients delete keys and keys expire meanwhile,
  * so a lower count is a loss only if the servers' statistics rule that out, or if the target has failed.
  */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { memoryOf } from '../../cluster/memory.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -17,7 +19,7 @@ import { type Facts, type Flow, isWritten, serversOf } from '../preflight/facts.
 import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
 import { batchesAtRisk, findMissing } from './in-flight.ts';
-import { wasQuiet } from './quiet.ts';
+import { callsOf, wasQuiet } from './quiet.ts';
 import { askInfo, Recount } from './recount.ts';
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
@@ -63,6 +65,16 @@ export async function* verify(
       lost(
         `*** ${unnamed} of the keys that were sent are not on their target, although none was deleted or has expired.`,
       );
+    else if (unnamed > 0 && (await wentElsewhere(counts.sent, flows, recount)))
+      losses.push(
+        new TribError(
+          'failed',
+          `*** The source has sent ${counts.sent} keys, but the cluster did not receive them.`,
+          {
+            hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
+          },
+        ),
+      );
     else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
       losses.push(unverified(failed, facts));
     return losses;
@@ -78,14 +90,14 @@ async function findEvictions(
   recount: Recount,
 ): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
   const written = guards.all.map(async (guard) => {
-    if ((await recount.infoAt(guard.address)) !== undefined) await guard.look().catch(() => {});
+    if ((await recount.infoAt(guard)) !== undefined) await guard.look().catch(() => {});
     return { keys: guard.evictedKeys, loss: guard.eviction };
   });
   // A replica ignores its limit, and evicts as soon as it is the master.
   const promoted = flows
     .filter((flow) => !isWritten(flow))
     .map(async ({ target: { id, address, info } }) => {
-      const memory = memoryOf((await recount.infoAt(address)) ?? info);
+      const memory = memoryOf((await recount.infoAt({ id, address })) ?? info);
       const keys = Math.max(0, memory.evictedKeys - memoryOf(info).evictedKeys);
       return {
         keys,
@@ -106,15 +118,13 @@ interface Failure {
 async function findFailures(flows: readonly Flow[], guards: Guards, recount: Recount): Promise<Failure[]> {
   const failures = guards.all.map(async (guard): Promise<Failure[]> => {
     const name = formatAddress(guard.address);
-    const now = await recount.infoAt(guard.address);
+    const now = await recount.infoAt(guard);
     const before = flows.find(({ target }) => target.name === name)?.target.info ?? now;
     const isSameProcess = now?.get('run_id') === before?.get('run_id');
     if (now?.get('role') === 'master')
       return isSameProcess ? [] : [{ name, batches: [{ database: 0, keys: undefined }], isGone: false }];
     const topology = await recount.topology();
-    const masters = await Promise.all(
-      answeringMasters(topology).map(({ address }) => recount.infoAt(address)),
-    );
+    const masters = await Promise.all(answeringMasters(topology).map((node) => recount.infoAt(node)));
     const batches = batchesAtRisk(
       guard,
       isSameProcess ? now : undefined,
@@ -133,10 +143,22 @@ async function isUnexplained(shortfall: number, flows: readonly Flow[], pool: Cl
   // A key that expires on its way is in no statistics.
   const volatile = servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0);
   // The statistics must be newer than the counts.
-  const infos = await Promise.all(servers.map(({ address }) => askInfo(pool.at(address))));
+  const infos = await Promise.all(servers.map((server) => askInfo(pool.at(server))));
   return (
     shortfall > volatile && servers.every(({ info }, index) => wasQuiet(info, infos[index] ?? new Map()))
   );
+}
+
+/** True if the targets of an import have executed far fewer RESTORE commands than its source has sent. */
+async function wentElsewhere(sent: number, flows: readonly Flow[], recount: Recount): Promise<boolean> {
+  if (!flows.every(({ way }) => way === 'import')) return false;
+  let restored = 0;
+  for (const { target } of flows) {
+    const now = (await recount.infoAt(target)) ?? new Map();
+    if (!wasQuiet(target.info, now)) return false;
+    restored += callsOf('cmdstat_restore', now) - callsOf('cmdstat_restore', target.info);
+  }
+  return restored * 2 < sent;
 }
 
 function remedyFor(flows: readonly Flow[]): string {
@@ -152,7 +174,7 @@ function unverified(failed: string, { plan }: Facts): TribError {
     'failed',
     `${failed} no longer answers, so the keys that it received cannot be counted.`,
     {
-      hint: `See trib check ${formatAddress(plan.seed)}`,
+      hint: `See trib check ${seedsOf(plan)}`,
     },
   );
 }

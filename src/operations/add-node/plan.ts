@@ -3,6 +3,7 @@ import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
   type ClusterNode,
+  homeAddressOf,
   mastersOf,
   nameOfNode,
   nodeById,
@@ -109,7 +110,7 @@ export function masterFor(
   if (masterId === undefined) {
     // The node itself is listed if an earlier run has joined it.
     const others = new Set([...except, node.id]);
-    const master = homeFor(topology, { host: node.address.host, except: others, mayBeEmpty: true });
+    const master = homeFor(topology, { host: homeAddressOf(node).host, except: others, mayBeEmpty: true });
     if (master !== undefined) return master;
     throw new TribError('unsafe', 'No reachable master can take a replica.');
   }

@@ -5,12 +5,12 @@ import type { NodeView } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { visibleLibrariesOf } from '../../steps/copy-functions.ts';
-import { askNode } from '../../survey/survey.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
 import type { Newcomer } from './plan.ts';
 
 /** Throws a TribError if the node does not answer or is not a cluster node. */
 export async function surveyNewcomer(pool: ClientPool, { host, port }: Address): Promise<Newcomer> {
-  return newcomerOf(pool, await askNode(pool, { host, port }));
+  return newcomerOf(pool, await findNodeAt(pool, { host, port }));
 }
 
 /** Completes the view of a node that is not in the cluster yet. Throws a TribError. */
@@ -18,5 +18,5 @@ export async function newcomerOf(pool: ClientPool, view: NodeView): Promise<Newc
   const node = mergeViews(view.address, [view]).nodes.find(({ id }) => id === view.id);
   if (node === undefined)
     throw new TribError('failed', `${formatAddress(view.address)} does not list itself in CLUSTER NODES.`);
-  return { node, libraries: (await visibleLibrariesOf(pool.at(view.address)))?.size ?? 0 };
+  return { node, libraries: (await visibleLibrariesOf(pool.at(view)))?.size ?? 0 };
 }

@@ -104,7 +104,7 @@ async function withoutCopiedLibraries(
 ): Promise<Newcomer> {
   const source = slotHolders(topology).find(isUp);
   if (newcomer.libraries === 0 || source === undefined) return newcomer;
-  const shared = await librariesOf(pool.at(source.address));
-  const own = await librariesOf(pool.at(newcomer.node.address));
+  const shared = await librariesOf(pool.at(source));
+  const own = await librariesOf(pool.at(newcomer.node));
   return { ...newcomer, libraries: [...own].filter(([name, code]) => shared.get(name) !== code).length };
 }

@@ -9,6 +9,7 @@ import type { OpenSession, Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
+import { type Address, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { type ApplyFlags, runApplyTopology } from '../topology/cli.ts';
 import { outputOf, withSlotsLeft } from './lines.ts';
@@ -20,11 +21,12 @@ export async function runApply(
   openSession: OpenSession,
 ): Promise<void> {
   const [file, ...others] = words;
-  if (file === undefined || others.length > 0) {
-    throw new TribError('usage', 'Expected one FILE: a plan or a topology file.');
-  }
+  const oneFile = new TribError('usage', 'Expected one FILE: a plan or a topology file.');
+  if (file === undefined || !others.every((word) => /(^|:)\d+\b/.test(word))) throw oneFile;
+  const seeds = parseEndpoints(others);
   const text = await readNamedFile(file, { mayBePlan: true });
   if (!isPlan(text)) {
+    if (seeds.length > 0) throw oneFile;
     refuseFlags(
       flags.given,
       Object.keys({ ...sourceFlags, ...restartFlags }),
@@ -36,7 +38,7 @@ export async function runApply(
   const plan = parsePlan(text);
   const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
   refuseFlags(flags.given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
-  await applyPlan({ file, plan }, flags, await openSession([]));
+  await applyPlan({ file, plan }, seeds, flags, await openSession(seeds));
 }
 
 /** `why` contains FLAG as a placeholder for the name. Throws a TribError ("usage"). */
@@ -53,6 +55,7 @@ function isPlan(text: string): boolean {
 /** Runs the unfinished steps of a plan. */
 export async function applyPlan(
   { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
+  seeds: readonly Address[],
   flags: ChangeFlags & RestartFlags,
   session: Session,
 ): Promise<void> {
@@ -65,6 +68,6 @@ export async function applyPlan(
   await runChange(
     session,
     { output: await outputOf(plan), planOrigin: file, flags, question: 'Do you want to run this plan?' },
-    (options) => withSlotsLeft(apply({ ...options, ...means, plan })),
+    (options) => withSlotsLeft(apply({ ...options, ...means, plan, seeds })),
   );
 }

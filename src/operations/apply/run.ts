@@ -11,28 +11,35 @@ import { withTools } from '../../engine/with-tools.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
+import { relocate } from '../../plan/relocate.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { channel } from '../../runtime/channel.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { type OperationOptions, stepContext, type Tools } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
-import { askNode, survey } from '../../survey/survey.ts';
+import { survey } from '../../survey/survey.ts';
 
 export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
+  /** Further addresses of the nodes, if those in the plan no longer lead to them. */
+  readonly seeds?: readonly Address[] | undefined;
 }
 
 /** Ends with a "finished" event. Throws a TribError ("unsafe") before any change if the plan is stale. */
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const { plan: given } = options;
+    const { plan: saved, seeds = [] } = options;
     yield* waitForNodes(
-      nodesInPlan(given).map(({ address }) => address),
+      seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address),
       tools,
       options,
     );
-    const found = yield* surveyFor(given, tools, options);
+    const located = await relocated(saved, seeds, tools.pool);
+    const found = yield* surveyFor(located, tools, options);
+    const given = seeds.length > 0 ? relocate(located, found) : located;
     yield { type: 'surveyed', topology: found };
     const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
     for (const succession of successions) yield successionNote(succession);
@@ -48,6 +55,13 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   });
 }
 
+/** The plan with the nodes that answer at `seeds` at these addresses. */
+async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool): Promise<Plan> {
+  const answers = await Promise.all(seeds.map((seed) => findNodeAt(pool, seed).catch(() => [])));
+  const views = answers.flat();
+  return views[0] === undefined ? plan : relocate(plan, mergeViews(views[0].address, views));
+}
+
 /** Surveys the cluster after its nodes agree and elections have ended. */
 async function* surveyFor(
   plan: Plan,
@@ -56,7 +70,12 @@ async function* surveyFor(
 ): AsyncGenerator<TribEvent, Topology> {
   if (plan.operation === 'create') return surveyApart(plan, tools);
   const { pool, clock } = tools;
-  const seeds = [plan.seed, ...nodesInPlan(plan).map(({ address }) => address)];
+  const seeds = [
+    plan.seed,
+    ...(options.seeds ?? []),
+    ...(plan.listed ?? []),
+    ...nodesInPlan(plan).map(({ address }) => address),
+  ];
   const look = async (): Promise<Topology> =>
     withNewcomers(plan, await whenSettled(() => survey(pool, seeds), clock), pool);
   const context = stepContext(tools, options, plan);
@@ -68,7 +87,7 @@ async function surveyApart(plan: Plan, { pool }: Tools): Promise<Topology> {
   const nodes = nodesInPlan(plan);
   const answers = await Promise.all(
     nodes.map(({ address }) =>
-      askNode(pool, address).catch((error: unknown) => ({ address, reason: messageOf(error) })),
+      findNodeAt(pool, address).catch((error: unknown) => ({ address, reason: messageOf(error) })),
     ),
   );
   const views = answers.flatMap((answer) => ('reason' in answer ? [] : [answer]));
@@ -91,7 +110,7 @@ async function withNewcomers(plan: Plan, topology: Topology, pool: ClientPool): 
   );
   if (newcomers.length === 0) return topology;
   const asked = await Promise.all(
-    newcomers.map(({ address }) => askNode(pool, address).catch(() => undefined)),
+    newcomers.map(({ address }) => findNodeAt(pool, address).catch(() => undefined)),
   );
   const views = asked.filter((view, index) => view?.id === newcomers[index]?.id);
   return withViews(topology, [...viewsOf(topology), ...views.filter((view) => view !== undefined)]);

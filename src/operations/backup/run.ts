@@ -160,7 +160,7 @@ async function saveShard(
   const file = fileNameOf(master);
   emit({ type: 'file-started', file, node: from.address, master: master.address });
   const startMs = clock.monotonicMs();
-  const snapshot = await readSnapshot(pool.at(from.address, 'snapshot'), { clock, silenceMs, signal });
+  const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
   try {
     let reportedMs = 0;
     const saved = await folder.save(file, snapshot.pieces, (bytes) => {

@@ -1,6 +1,9 @@
 /** Sends one command to every node and reports each reply. */
+
 import { isUtf8 } from 'node:buffer';
 import { type Command, type Reply, ReplyError } from '../../client/command.ts';
+import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { hasAddress } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
@@ -8,12 +11,13 @@ import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { isBusy } from '../../protocol/text/server-replies.ts';
 import { channel } from '../../runtime/channel.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
-import { surveySentinel } from '../../survey/sentinels.ts';
+import { findListedSentinel, findListedServer, surveySentinel } from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
 
 export interface CallOptions extends SeededOptions {
@@ -67,33 +71,61 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
   });
 }
 
+interface Callee {
+  readonly address: Address;
+  /** Throws a TribError. */
+  readonly find: () => Peer | Promise<Peer>;
+}
+
 async function nodesToCall(
   pool: ClientPool,
-  { seeds, only, command, master }: CallOptions,
-): Promise<readonly { readonly address: Address }[]> {
+  { seeds, only, command, master, timeoutMs }: CallOptions,
+): Promise<Callee[]> {
+  const isWanted = ({ role }: { readonly role: string }): boolean => only === 'all' || only === `${role}s`;
   const topology = await unlessSentinel(surveySeed(pool, seeds));
   if (topology !== undefined) {
     if (only === 'sentinels' || master !== undefined)
       throw new TribError('usage', '--sentinels and --master need a Sentinel as HOST:PORT.');
-    return topology.nodes.filter(({ role }) => only === 'all' || only === `${role}s`);
+    return topology.nodes.filter(isWanted).map((node) => ({ address: node.address, find: () => node }));
   }
   const group = await surveySentinel(pool, seeds);
   const masters = master === undefined ? group.masters : [findMasterNamed(group, master)];
   if (only === 'sentinels' || (only === 'all' && /^sentinel$/i.test(String(command[0]))))
-    return group.sentinels;
-  return masters.flatMap(serversOf).filter(({ role }) => only === 'all' || only === `${role}s`);
+    return group.sentinels.map((one) => ({
+      address: one.address,
+      find: () => findListedSentinel(pool, one),
+    }));
+  return masters
+    .flatMap(serversOf)
+    .filter(isWanted)
+    .map((one) => ({
+      address: one.address,
+      find: () => findListedServer(pool, group, one, boundOf(timeoutMs)),
+    }));
 }
 
-async function ask(
-  pool: ClientPool,
-  node: { readonly address: Address },
-  { command, timeoutMs }: CallOptions,
-): Promise<Replied> {
-  const { address } = node;
-  if (!hasAddress(node)) return failed(address, 'Its address is unknown.');
+function boundOf(timeoutMs: number | undefined): RequestOptions {
+  return timeoutMs === undefined ? {} : { timeoutMs };
+}
+
+async function ask(pool: ClientPool, callee: Callee, { command, timeoutMs }: CallOptions): Promise<Replied> {
+  const { address } = callee;
+  if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
+  const send = async (client: NodeClient): Promise<Reply> =>
+    (await client.pipeline([command], boundOf(timeoutMs)))[0] ?? null;
+  const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()));
   try {
-    const bound = timeoutMs === undefined ? {} : { timeoutMs };
-    const [reply = null] = await pool.at(address).pipeline([command], bound);
+    let reply = await sendProven().catch((error: unknown) => {
+      if (isBusy(messageOf(error))) return new ReplyError(messageOf(error));
+      throw error;
+    });
+    // A server cannot tell who it is while a script runs, and this command ends only a script that has written nothing.
+    if (
+      reply instanceof ReplyError &&
+      isBusy(reply.message) &&
+      /^(script|function),kill$/i.test(command.join())
+    )
+      reply = await send(pool.whoeverIsAt(address));
     return { type: 'replied', node: address, ok: !(reply instanceof ReplyError), reply: plain(reply) };
   } catch (error) {
     if (!(error instanceof TribError)) throw error;

@@ -10,6 +10,7 @@ const withValue = new Set([
   '--user',
   '--timeout',
   '--connect-timeout',
+  '--proxy',
   '--master',
   '--cacert',
   '--cacertdir',

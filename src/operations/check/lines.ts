@@ -61,7 +61,7 @@ function reportLine(group: Group): string {
     ];
     return `${formatAddress(node)} ${words.join(', ')}`;
   });
-  const owned = masters.some(({ owns }) => owns) ? [] : [`no master owns ${them}`];
+  const owned = masters.some(({ owns }) => owns) ? [] : [`no master that answers owns ${them}`];
   const ranges = formatRanges(rangesOf(group.map(({ slot }) => slot)), ',');
   return `${group.length === 1 ? 'Slot' : 'Slots'} ${ranges}: ${[...owned, ...parts].join('; ')}.`;
 }

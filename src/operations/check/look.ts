@@ -7,7 +7,7 @@ import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import { IsSentinel } from '../../survey/survey.ts';
+import { IsSentinel } from '../../survey/ask-node.ts';
 import { look } from './run.ts';
 
 export interface Report {

@@ -1,4 +1,5 @@
 /** Runs `trib create --if-not-exists`: creates the cluster, finishes it, or waits until the existing one is ready. */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
@@ -88,7 +89,7 @@ async function* attempt(
     return { reasons: loading.map(({ address }) => `${formatAddress(address)} is loading its data`) };
   const rest = restOf(apart, castOf(given));
   if (rest !== undefined) {
-    await refuseSuccessors(pool, addresses);
+    await refuseSuccessors(pool, given);
     yield { type: 'surveyed', topology: apart };
     if (given.some(({ slotCount }) => slotCount > 0))
       yield {
@@ -122,9 +123,9 @@ async function* attempt(
  * Refuses nodes that all came back empty while other members of their cluster live on. Those have sent a PING to
  * each old address, whereas a new node's first packet is a MEET.
  */
-async function refuseSuccessors(pool: ClientPool, addresses: readonly Address[]): Promise<void> {
-  for (const address of addresses) {
-    const info = parseInfo(String(await pool.at(address).demand(['CLUSTER', 'INFO'], { repeatable: true })));
+async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promise<void> {
+  for (const node of nodes) {
+    const info = parseInfo(String(await pool.at(node).demand(['CLUSTER', 'INFO'], { repeatable: true })));
     const has = (kind: string): boolean => (infoNumber(info, `cluster_stats_messages_${kind}`) ?? 0) > 0;
     if (!has('ping_received') || ['ping_sent', 'meet_sent', 'meet_received'].some(has)) return;
   }

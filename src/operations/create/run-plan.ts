@@ -1,7 +1,8 @@
 /** Executes the plan of a new cluster, and checks the result. */
 
-import type { ClientPool } from '../../client/pool.ts';
+import { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -13,7 +14,7 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
-import { askNode, survey } from '../../survey/survey.ts';
+import { survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
 const announcedTimeoutMs = 2000;
@@ -48,19 +49,25 @@ export async function* runCreatePlan(
 
 /** Announced addresses that trib cannot reach, although it reaches the nodes at the given ones. */
 async function unreachableAnnounced({ pool }: Tools, { nodes }: Topology): Promise<string[]> {
+  // Its own directory has no detours.
+  const own = new ClientPool({ ...pool.options, connectTimeoutMs: announcedTimeoutMs }, pool.clock);
   const answers = await Promise.all(
     nodes.map(async ({ id, address, view }) => {
       const line = view?.lines.find((candidate) => candidate.id === id);
       if (line === undefined || line.ip === '') return [];
       const announced = { host: line.ip, port: line.port };
       if (formatAddress(announced) === formatAddress(address)) return [];
-      const isReached = await askNode(pool, announced, { timeoutMs: announcedTimeoutMs }).then(
-        (answer) => answer.id === id,
-        () => false,
-      );
+      const isReached = await own
+        .at({ id, address: announced })
+        .connect(announcedTimeoutMs)
+        .then(
+          () => true,
+          () => false,
+        );
       return isReached ? [] : [formatAddress(announced)];
     }),
   );
+  own.close();
   return answers.flat();
 }
 
@@ -80,7 +87,7 @@ async function* untilWritable(
     if (example === undefined) return;
     if (tools.clock.monotonicMs() > deadlineMs)
       throw new TribError('timeout', `The cluster was created, but ${example}.`, {
-        hint: `See: trib check ${formatAddress(made.seed)}`,
+        hint: `See: trib check ${seedsOf(made)}`,
       });
     yield { type: 'waiting', missing: 1 + others.length, example };
   }
@@ -88,10 +95,11 @@ async function* untilWritable(
 
 /** A sentence without a full stop for each master that refuses writes until more of its replicas are in sync. */
 export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<string[]> {
-  const reasons = slotHolders(topology).map(async ({ id, address, view }) => {
+  const reasons = slotHolders(topology).map(async (node) => {
+    const { id, address, view } = node;
     const replicas = replicasOf(topology, id).length;
     if (view === undefined || replicas === 0) return [];
-    const { good, wanted } = await askReplicaQuota(pool.at(address));
+    const { good, wanted } = await askReplicaQuota(pool.at(node));
     return good < Math.min(replicas, wanted)
       ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
       : [];
@@ -104,7 +112,9 @@ async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<
   const masters = steps.flatMap((step) => (step.kind === 'assign-slots' ? step.node : []));
   const names = masters.map(async ({ id, address }) => {
     const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
-    return (await askReplicaQuota(pool.at(address))).wanted > replicas ? [formatAddress(address)] : [];
+    return (await askReplicaQuota(pool.at({ id, address }))).wanted > replicas
+      ? [formatAddress(address)]
+      : [];
   });
   return (await Promise.all(names)).flat();
 }

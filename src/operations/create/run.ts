@@ -68,10 +68,10 @@ const promotionSettings = new Map([
 /** True if all nodes show that the step activate-masters works on them. It only saves time, so any doubt rules it out. */
 export async function mayPromote({ pool }: Tools, { nodes }: Topology): Promise<boolean> {
   const commands = ['cluster|replicate', 'cluster|failover', 'client|pause', 'dbsize', 'multi', 'exec'];
-  const answers = nodes.map(async ({ address }) => {
+  const answers = nodes.map(async (node) => {
     const [settings, denials] = await Promise.all([
-      askSettings(pool.at(address), [...promotionSettings.keys()]),
-      probeRights(pool.at(address, 'promotion'), commands, []),
+      askSettings(pool.at(node), [...promotionSettings.keys()]),
+      probeRights(pool.at(node, 'promotion'), commands, []),
     ]);
     const isUsual =
       settings !== undefined && [...settings].every(([name, value]) => promotionSettings.get(name) === value);

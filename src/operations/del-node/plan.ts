@@ -5,11 +5,13 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
   type ClusterNode,
   hasAddress,
+  homeAddressOf,
   mastersOf,
   nameOfNode,
   nodeById,
@@ -20,7 +22,6 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import { movesOff } from '../drain/plan.ts';
 
 export interface DelNodeRequest {
@@ -108,7 +109,7 @@ function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: reado
   return replicasOf(topology, leaving.id)
     .filter(({ view }) => view !== undefined)
     .map((replica): Step => {
-      const request = { host: replica.address.host, except: new Set([leaving.id]), promised };
+      const request = { host: homeAddressOf(replica).host, except: new Set([leaving.id]), promised };
       const master = homeFor(topology, request);
       if (master === undefined) {
         throw new TribError('unsafe', `No other master can take the replica ${nameOfNode(replica)}.`, {
@@ -153,7 +154,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `Slots are still moving between ${name} and another node, and either may have keys of them.`,
       {
-        hint: `Finish the move first: trib resume, or trib fix ${formatAddress(topology.seed)}`,
+        hint: `Finish the move first: trib resume, or trib fix ${seedsOf(topology)}`,
       },
     );
   }
@@ -162,7 +163,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   );
   if (outdated !== undefined)
     throw new TribError('unsafe', `${nameOfNode(outdated)} still lists slots for ${name}.`, {
-      hint: `Wait until the nodes agree, then try again: trib wait ${formatAddress(topology.seed)} --for converged`,
+      hint: `Wait until the nodes agree, then try again: trib wait ${seedsOf(topology)} --for converged`,
     });
   const keys = leaving.role === 'master' ? (leaving.view?.keyCount ?? 0) : 0;
   if (keys > 0)
@@ -170,7 +171,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} is a master without slots that contains ${keys} keys.`,
       {
-        hint: `They may be the only copy. Move them to the owners of their slots: trib fix ${formatAddress(topology.seed)} --search-multiple-owners`,
+        hint: `They may be the only copy. Move them to the owners of their slots: trib fix ${seedsOf(topology)} --search-multiple-owners`,
       },
     );
 }

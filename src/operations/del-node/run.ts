@@ -1,7 +1,8 @@
 /** Removes a node from a cluster. */
 
 import { withViews } from '../../cluster/merge.ts';
-import { hasAddress, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { stateOf } from '../../cluster/node-state.ts';
+import { hasAddress, nameOfNode, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { inTurn } from '../../engine/take-turns.ts';
@@ -53,7 +54,12 @@ async function* remove(
   tools: Tools,
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const { id: nodeId } = await nodeNamed(tools.pool, topology, request.nodeId);
+  const leaving = await nodeNamed(tools.pool, topology, request.nodeId);
+  const { id: nodeId } = leaving;
+  if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
+    const message = `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET SOFT on it from a host that does.`;
+    yield { type: 'note', severity: 'warning', message };
+  }
   const room = request.drain ? await measureRoom(tools.pool, topology, nodeId) : undefined;
   yield yield* runPlan(planDelNode(topology, { ...request, nodeId }, room), topology, tools, options);
 }

@@ -1,4 +1,5 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
+import type { Peer } from '../../client/peer.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress, parseAddress, sameAddress } from '../../protocol/text/addresses.ts';
@@ -18,7 +19,7 @@ import {
 import { missingServers } from '../../sentinel/readiness.ts';
 import { candidatesIn, whyNotPromoted } from '../../sentinel/servers.ts';
 import { atAddress } from '../../survey/named-node.ts';
-import { isPassingFailure, surveyGroup } from '../../survey/sentinels.ts';
+import { isPassingFailure, peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
 import { prefer, untilPreferred } from './run-priority.ts';
 import { promote } from './run-promotion.ts';
 import { ServerSettings } from './run-settings.ts';
@@ -43,7 +44,7 @@ export async function* failoverGroup(
   const group = await surveyGroup(tools.pool, seeds);
   yield { type: 'group-surveyed', group };
   const watched = findMasterNamed(group, name);
-  const chosen = word === undefined ? undefined : await replicaNamed(watched, word);
+  const chosen = word === undefined ? undefined : await replicaNamed(tools, watched, word);
   const [first] = watchersOf(group, watched.name);
   if (first === undefined) throw new TribError('failed', `No Sentinel watches ${watched.name}.`);
   const candidates = candidatesFor(group, watched, chosen, force);
@@ -63,7 +64,7 @@ export async function* failoverGroup(
   const settings = new ServerSettings(tools.pool);
   let isDone = false;
   try {
-    const order = { watched, chosen, candidates, sentinel: first.sentinel.address, force };
+    const order = { watched, chosen, candidates, sentinel: peerOfSentinel(first.sentinel), force };
     const successor = yield* change(order, settings, tools, options);
     if (successor !== undefined) {
       yield* untilAgreed(watched.name, successor, seeds, tools, options);
@@ -77,8 +78,12 @@ export async function* failoverGroup(
   yield finished(isDone ? 'done' : 'interrupted');
 }
 
-async function replicaNamed(watched: WatchedMaster, word: string): Promise<Server> {
-  const [server, ...others] = await atAddress([watched.master, ...watched.replicas], parseAddress(word));
+async function replicaNamed({ pool }: Tools, watched: WatchedMaster, word: string): Promise<Server> {
+  const [server, ...others] = await atAddress(
+    pool,
+    [watched.master, ...watched.replicas],
+    parseAddress(word),
+  );
   return findReplica(watched, server === undefined || others.length > 0 ? word : nameOf(server));
 }
 
@@ -88,7 +93,7 @@ interface Order {
   readonly chosen: Server | undefined;
   /** All replicas that the Sentinels might promote. */
   readonly candidates: readonly Server[];
-  readonly sentinel: Address;
+  readonly sentinel: Peer;
   readonly force: boolean;
 }
 

@@ -1,4 +1,5 @@
 /** Finds the nodes of the host or zone that an operator names, and plans the failovers for a placement. */
+import type { ClientPool } from '../../client/pool.ts';
 import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
 import { type ClusterNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -11,6 +12,7 @@ import { type PlacementRequest, planAwayFrom, planSpread } from './plan-places.t
 export async function* planPlacement(
   topology: Topology,
   request: PlacementRequest,
+  pool: ClientPool,
 ): AsyncGenerator<TribEvent, Plan> {
   const note = (message: string): TribEvent => ({ type: 'note', severity: 'note', message });
   if (!('awayFrom' in request)) {
@@ -20,7 +22,7 @@ export async function* planPlacement(
     return plan;
   }
   const place = request.awayFrom.trim();
-  const there = await nodesIn(topology, place);
+  const there = await nodesIn(pool, topology, place);
   const plan = planAwayFrom(topology, place, there);
   const idle = there.filter(({ role, slotCount }) => role === 'master' && slotCount === 0);
   if (plan.steps.length === 0) yield note(`${place} has no master with slots.`);
@@ -28,11 +30,11 @@ export async function* planPlacement(
   return plan;
 }
 
-async function nodesIn({ nodes }: Topology, place: string): Promise<ClusterNode[]> {
+async function nodesIn(pool: ClientPool, { nodes }: Topology, place: string): Promise<ClusterNode[]> {
   const inZone = nodes.filter((node) => place !== '' && placeOf(node, 'zone') === place);
   if (inZone.length > 0) return inZone;
   // A name that one node announces stands for its machine, with the other nodes on it.
-  const named = await onHost(nodes, place.replace(/^\[(.*)\]$/, '$1'));
+  const named = await onHost(pool, nodes, place.replace(/^\[(.*)\]$/, '$1'));
   const hosts = new Set(named.map((node) => placeOf(node, 'host')));
   if (hosts.size > 0) return nodes.filter((node) => hosts.has(placeOf(node, 'host')));
   const list = (kind: PlaceKind): string =>

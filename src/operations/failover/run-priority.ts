@@ -1,7 +1,8 @@
 /** Makes Sentinels prefer one replica: they promote the one with the lowest replica-priority above 0. */
+import type { Peer } from '../../client/peer.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -21,10 +22,8 @@ export async function prefer(
   const others = candidates.filter((one) => one !== chosen);
   if (others.every((other) => priorityOf(other) > priorityOf(chosen))) return false;
   for (const other of others)
-    if (priorityOf(other) <= 1)
-      await settings.set(other.address, priorityName, String(priorityOf(other)), '2');
-  if (priorityOf(chosen) !== 1)
-    await settings.set(chosen.address, priorityName, String(priorityOf(chosen)), '1');
+    if (priorityOf(other) <= 1) await settings.set(other, priorityName, String(priorityOf(other)), '2');
+  if (priorityOf(chosen) !== 1) await settings.set(chosen, priorityName, String(priorityOf(chosen)), '1');
   return true;
 }
 
@@ -32,7 +31,7 @@ export async function prefer(
 export async function untilPreferred(
   chosen: Server,
   { name }: WatchedMaster,
-  sentinel: Address,
+  sentinel: Peer,
   { pool, clock }: Tools,
   { signal }: OperationOptions,
 ): Promise<boolean> {
@@ -47,7 +46,7 @@ export async function untilPreferred(
     if (own > 0 && [...priorities.values()].every((other) => other === 0 || other > own)) return true;
     if (signal?.aborted === true) return false;
     if (clock.monotonicMs() > deadlineMs)
-      throw new TribError('timeout', `${formatAddress(sentinel)} did not read the priority of the replicas.`);
+      throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
     await delay(clock, 100);
   }
 }

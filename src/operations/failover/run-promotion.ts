@@ -3,11 +3,13 @@
  * trib pauses them on the master, lets the replicas catch up, and makes the old master a replica as soon as its
  * successor is promoted.
  */
+
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { Tools } from '../../runtime/options.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -28,7 +30,7 @@ export interface PromotionRequest {
   readonly contenders: readonly Server[];
   /** All replicas that could be promoted. */
   readonly candidates: readonly Server[];
-  readonly sentinel: Address;
+  readonly sentinel: Peer;
   /** Do not involve the master. */
   readonly force: boolean;
 }
@@ -45,7 +47,7 @@ export async function promote(
   { contenders, candidates, sentinel, force }: PromotionRequest,
   { pool, clock }: Tools,
 ): Promise<Promoted> {
-  const client = master.view === undefined ? undefined : pool.at(master.address);
+  const client = master.view === undefined ? undefined : pool.at(master);
   const pausedMs = clock.monotonicMs();
   const isPaused = !force && client !== undefined && (await pauseWrites(client));
   try {
@@ -82,11 +84,11 @@ async function untilCaughtUp(
   candidates: readonly Server[],
   { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
 ): Promise<void> {
-  const { offset: goal = 0 } = await askServer(pool, master.address);
+  const { offset: goal = 0 } = await askServer(pool, master);
   const deadlineMs = clock.monotonicMs() + catchUpMs;
   for (const replica of candidates) {
     for (;;) {
-      const { offset = 0 } = await askServer(pool, replica.address);
+      const { offset = 0 } = await askServer(pool, replica);
       if (offset >= goal) break;
       if (clock.monotonicMs() > deadlineMs)
         throw new TribError('unsafe', `${nameOf(replica)} is ${goal - offset} bytes behind its master.`, {
@@ -97,10 +99,10 @@ async function untilCaughtUp(
   }
 }
 
-async function startFailover(name: string, sentinel: Address, { pool }: Pick<Tools, 'pool'>): Promise<void> {
+async function startFailover(name: string, sentinel: Peer, { pool }: Pick<Tools, 'pool'>): Promise<void> {
   const [reply] = await pool.at(sentinel).pipeline([['SENTINEL', 'FAILOVER', name]]);
   if (reply instanceof ReplyError)
-    throw new TribError('unsafe', `${formatAddress(sentinel)} refused the failover: ${reply.message}`);
+    throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${reply.message}`);
 }
 
 /** Returns the address of the first candidate that is a master. Throws a TribError ("timeout"). */
@@ -111,7 +113,7 @@ async function untilPromoted(
   const deadlineMs = clock.monotonicMs() + defaultJoinTimeoutMs;
   while (clock.monotonicMs() < deadlineMs) {
     const views = await Promise.all(
-      candidates.map(({ address }) => askServer(pool, address, replyMs).catch(() => undefined)),
+      candidates.map((server) => askServer(pool, server, replyMs).catch(() => undefined)),
     );
     const at = views.findIndex((view) => view?.role === 'master');
     const promoted = candidates[at];

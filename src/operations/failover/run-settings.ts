@@ -1,11 +1,12 @@
 /** Changes settings of servers that Sentinels watch for a short time, and restores them. */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
 interface Change {
-  readonly address: Address;
+  readonly server: Peer;
   readonly name: string;
   readonly before: string;
 }
@@ -19,25 +20,25 @@ export class ServerSettings {
   }
 
   /** Throws a TribError. */
-  async set(address: Address, name: string, before: string, value: string): Promise<void> {
-    this.#changes.push({ address, name, before });
-    await this.#pool.at(address).demand(['CONFIG', 'SET', name, value], { repeatable: true });
+  async set(server: Peer, name: string, before: string, value: string): Promise<void> {
+    this.#changes.push({ server, name, before });
+    await this.#pool.at(server).demand(['CONFIG', 'SET', name, value], { repeatable: true });
   }
 
   /** Returns a warning for each setting that could not be restored. */
   async restore(): Promise<TribEvent[]> {
     const failures = await Promise.all(
-      this.#changes.splice(0).map(async ({ address, name, before }) => {
+      this.#changes.splice(0).map(async ({ server, name, before }) => {
         try {
-          const client = this.#pool.at(address);
+          const client = this.#pool.at(server);
           await client.demand(['CONFIG', 'SET', name, before], { repeatable: true });
           // Sentinels save the configuration during a failover. A server without a file refuses.
           await client.pipeline([['CONFIG', 'REWRITE']], { repeatable: true });
           return [];
         } catch (error) {
           if (!(error instanceof TribError)) throw error;
-          const { host, port } = address;
-          const message = `${name} of ${formatAddress(address)} was not restored to ${before}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${before}`;
+          const { host, port } = server.address;
+          const message = `${name} of ${formatAddress(server.address)} was not restored to ${before}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${before}`;
           return [{ type: 'note', severity: 'warning', message } as const];
         }
       }),

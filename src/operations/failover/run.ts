@@ -36,7 +36,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
     yield { type: 'surveyed', topology };
     const asked = options.request(topology);
     if (!('replicaId' in asked)) {
-      yield yield* runPlan(yield* planPlacement(topology, asked), topology, tools, options);
+      yield yield* runPlan(yield* planPlacement(topology, asked, tools.pool), topology, tools, options);
       return;
     }
     const request = { ...asked, replicaId: (await nodeNamed(tools.pool, topology, asked.replicaId)).id };

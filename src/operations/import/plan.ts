@@ -7,6 +7,8 @@ import type { DatabaseKeys } from '../../protocol/text/info.ts';
 
 export interface ImportRequest {
   readonly source: Address;
+  /** Its run ID. */
+  readonly sourceId: string;
   /** Source databases that hold keys and exist in the cluster, in ascending order. */
   readonly databases: readonly DatabaseKeys[];
   /** Keep the keys on the source. */
@@ -17,7 +19,7 @@ export interface ImportRequest {
 /** Throws a TribError ("unsafe") if the cluster has a problem. */
 export function planImport(
   topology: Topology,
-  { source, databases, copy, options }: ImportRequest,
+  { source, sourceId, databases, copy, options }: ImportRequest,
 ): PlainPlan {
   refuseUnwritable(topology, 'importing keys');
   const masters = slotHolders(topology).map(refTo);
@@ -37,6 +39,7 @@ export function planImport(
             {
               kind: 'import-keys',
               source: { host, port },
+              sourceId,
               masters,
               copy,
               keys,

@@ -1,4 +1,5 @@
 /** Imports the keys of an external server, of all types and databases, each to the master of its slot. */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
@@ -34,15 +35,15 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
     // Slots may be moving, as long as the nodes come to agree.
     const topology = yield* surveySettled(tools, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const sources = poolOfSource(tools.pool, options.sourceCredentials);
-    let source = options.source;
+    const sources = poolOfSource(tools.pool, options);
+    let source: Peer;
     const databases: DatabaseKeys[] = [];
     const others: DatabaseKeys[] = [];
     try {
-      const behind = await masterBehind(sources, source, options.fromMaster);
+      const behind = await masterBehind(sources, options.source, options.fromMaster);
+      source = behind.server;
       if (behind.name !== undefined) {
-        source = behind.address;
-        const message = `The keys come from ${formatAddress(source)}, the master of ${behind.name}.`;
+        const message = `The keys come from ${formatAddress(source.address)}, the master of ${behind.name}.`;
         yield { type: 'note', severity: 'note', message };
       }
       const found = await inspectSource(sources, source);
@@ -54,13 +55,14 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
     }
     yield {
       type: 'source-counted',
-      source: { host: source.host, port: source.port },
+      source: source.address,
       keys: databases.reduce((sum, { keys }) => sum + keys, 0),
       databases: databases.map(({ database: db, keys }) => ({ db, keys })),
       others: others.map(({ database: db, keys }) => ({ db, keys })),
     };
     const plan = planImport(topology, {
-      source,
+      source: source.address,
+      sourceId: source.id,
       databases,
       copy: options.copy ?? false,
       options: options.moveOptions ?? defaultMoveOptions,
@@ -79,7 +81,7 @@ async function databasesLackedBy(
   const asked = found.map(({ database }) => database).filter((database) => database !== 0);
   if (asked.length === 0) return new Set();
   const lacking = await Promise.all(
-    slotHolders(topology).map(({ address }) => lackingDatabases(pool.at(address), asked)),
+    slotHolders(topology).map((node) => lackingDatabases(pool.at(node), asked)),
   );
   return new Set(lacking.flat());
 }

@@ -1,8 +1,10 @@
 /** Finds keys in a cluster. Changes nothing. */
+
 import { withTools } from '../../engine/with-tools.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { locateKey } from '../../survey/key-location.ts';
+import { routerOf } from '../../survey/key-router.ts';
 import { survey } from '../../survey/survey.ts';
 
 export interface LocateOptions extends SeededOptions {
@@ -22,13 +24,12 @@ export function locate(options: LocateOptions): AsyncGenerator<TribEvent, void> 
   return withTools(options, async function* ({ pool, clock }) {
     const startMs = clock.monotonicMs();
     const topology = await survey(pool, seeds, { migrations: true });
+    const surveyed = { topology, router: routerOf(topology), pool };
     let ok = true;
     for (let at = 0; at < keys.length; at += keysAtOnce) {
       const locations = keys
         .slice(at, at + keysAtOnce)
-        .map((key) =>
-          locateKey(Buffer.from(key), topology, (address) => pool.at(address).in(database), clock),
-        );
+        .map((key) => locateKey(Buffer.from(key), database, surveyed));
       for (const location of await Promise.all(locations)) {
         ok &&= location.error === null;
         yield { type: 'key-located', location };

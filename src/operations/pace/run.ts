@@ -22,7 +22,7 @@ const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use 
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
   const pool = openPool(options);
   try {
-    const masters = answeringMasters(await survey(pool, seeds)).map(({ address }) => address);
+    const masters = answeringMasters(await survey(pool, seeds));
     const answers = await askJobs(pool, masters, pool.clock, change);
     const ignoresLoad = ({ limits }: RunningJob): boolean =>
       change?.maxLoadPercent !== undefined && limits.maxLoadPercent === null;

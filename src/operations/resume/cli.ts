@@ -17,6 +17,7 @@ import { TribError } from '../../core/errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
 import { roughly } from '../../runtime/jobs/job-text.ts';
 import { applyPlan } from '../apply/cli.ts';
@@ -45,7 +46,7 @@ export async function runResume(
   const found =
     seeds.length === 0 ? await besideTheirClusters(all, session) : await ofCluster(all, seeds, session);
   if (flags.forget) {
-    if (found.length === 0) throw nothingToResume([]);
+    if (found.length === 0) throw nothingToResume([], seeds.length > 0);
     if (seeds.length === 0 && found.length > 1) throw severalPlans(found, session);
     for (const { file } of found) journal.forget(file);
     const deleted = found.map(({ plan }) => plan.operation);
@@ -63,7 +64,7 @@ export async function runResume(
   const isAsked = !(flags.yes || approvesAll(process.env));
   if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
   if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
-  await applyPlan(chosen, flags, session);
+  await applyPlan(chosen, seeds, flags, session);
 }
 
 /** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */
@@ -75,7 +76,7 @@ async function choose(
   isNamed: boolean,
 ): Promise<Candidate> {
   const [first, ...others] = left;
-  if (first === undefined) throw nothingToResume(done);
+  if (first === undefined) throw nothingToResume(done, isNamed);
   if (others.length === 0) return first;
   const asker = new Asker(session);
   if (isNamed && (flags.yes || approvesAll(process.env))) return first;
@@ -85,10 +86,9 @@ async function choose(
   return left.find((candidate) => candidate.file === file) ?? first;
 }
 
-function nothingToResume(done: readonly Candidate[]): TribError {
+function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribError {
   const finished = done.map((candidate) => `Removed a plan that is already done: ${nameOf(candidate)}.`);
-  const advice =
-    'All plans saved on this machine are done. To finish slots that another tool or machine left half moved: trib fix HOST:PORT';
+  const advice = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: trib fix HOST:PORT`;
   return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, advice].join('\n') });
 }
 
@@ -168,7 +168,7 @@ async function ofCluster(
   // If the given node has failed, query the other nodes of its plan.
   const names = new Set(seeds.map(formatAddress));
   const others = plans
-    .map(({ plan }) => [plan.seed, ...nodesInPlan(plan).map(({ address }) => address)])
+    .map(({ plan }) => addressesIn(plan))
     .filter((addresses) => addresses.some((address) => names.has(formatAddress(address))));
   const topology = await topologyOf([...seeds, ...others.flat()], session);
   const ids = new Set(topology?.nodes.map(({ id }) => id));
@@ -182,12 +182,15 @@ async function besideTheirClusters(plans: readonly Unfinished[], session: Sessio
   return Promise.all(
     plans.map(async (entry) => {
       const nodes = nodesInPlan(entry.plan);
-      const seeds = [entry.plan.seed, ...nodes.map(({ address }) => address)];
-      const topology = await topologyOf(seeds, session).catch(() => undefined);
+      const topology = await topologyOf(addressesIn(entry.plan), session).catch(() => undefined);
       const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
       return beside(entry, isSame ? topology : undefined);
     }),
   );
+}
+
+function addressesIn(plan: Plan): Address[] {
+  return [plan.seed, ...(plan.listed ?? []), ...nodesInPlan(plan).map(({ address }) => address)];
 }
 
 async function topologyOf(

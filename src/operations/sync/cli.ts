@@ -4,6 +4,7 @@ import { join, resolve } from 'node:path';
 import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { Journal } from '../../cli/journal.ts';
 import { play } from '../../cli/play.ts';
+import { proxyWords } from '../../cli/proxy-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { type GivenSource, type SyncFlags, scopeOf, sourceOf } from '../../cli/sync-flags.ts';
@@ -58,13 +59,14 @@ export async function runSync(
 
 function releaseCommand(
   { source, fromMaster, tlsWords }: GivenSource,
-  { sourceCredentials }: Session,
+  { sourceCredentials, client }: Session,
 ): string {
   const user = sourceCredentials?.username;
   const words = [
     ...['--from', source.map(formatAddress).join(',')],
     ...(fromMaster === undefined ? [] : ['--from-master', fromMaster]),
     ...(user === undefined ? [] : ['--from-user', user]),
+    ...proxyWords('--from-proxy', client.sourceProxy),
     ...tlsWords,
   ];
   return `trib sync ${words.map(shellWord).join(' ')} --release`;

@@ -112,6 +112,8 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
     kind: 'sync-keys',
     source: options.source.map(({ host, port }) => ({ host, port })),
     sourceMasters: source.shards.map(({ address }) => address),
+    sourceIds: source.shards.map(({ id }) => id),
+    sourceNames: source.layout.names,
     keys: scope.countIn(source.shards),
     readsStream: await hasStream(until, ends),
     cutoverTimeoutMs: options.cutoverTimeoutMs ?? defaultCutoverTimeoutMs,
@@ -131,10 +133,11 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
 /** Throws a TribError if the source does not offer what `until` needs. */
 async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
   const hint = 'Stop the applications that write to the source, then use --once.';
-  for (const { address, info } of source.shards) {
+  for (const shard of source.shards) {
+    const { address, info } = shard;
     const name = formatAddress(address);
     const { major, minor } = versionOf(info);
-    const reason = await whyNoStream(source.pool.at(address, 'probe'), info);
+    const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
     if (reason !== undefined && until === 'caught-up') return false;
     if (reason !== undefined)
       throw new TribError(
@@ -155,12 +158,12 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
   const used = source.databases.filter(
     (db) => db !== 0 && scope.hasDatabase(db) && scope.match === undefined,
   );
-  for (const { address } of target.shards) {
-    const lacking = await lackingDatabases(target.pool.at(address), used);
+  for (const shard of target.shards) {
+    const lacking = await lackingDatabases(target.pool.at(shard), used);
     if (lacking.length === 0) continue;
     throw new TribError(
       'unsafe',
-      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(address)} does not have.`,
+      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
       {
         hint: 'To sync only database 0, add --only-db0. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
       },

@@ -9,8 +9,9 @@ import type { NodeView, Silence } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
 import { atAddress } from '../../survey/named-node.ts';
-import { askNode, survey } from '../../survey/survey.ts';
+import { survey } from '../../survey/survey.ts';
 import { newcomerOf } from '../add-node/run-newcomer.ts';
 import type { Found } from './plan-roster.ts';
 
@@ -43,7 +44,7 @@ export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise
   const ids = new Map(views.map(({ address, id }) => [formatAddress(address), id]));
   const away: Silence[] = [];
   for (const silence of silences) {
-    const [known] = await atAddress(cluster?.nodes ?? [], silence.address);
+    const [known] = await atAddress(pool, cluster?.nodes ?? [], silence.address);
     if (known === undefined) away.push(silence);
     else ids.set(formatAddress(silence.address), known.id);
   }
@@ -53,7 +54,7 @@ export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise
 async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView | Silence> {
   const address = { host, port };
   try {
-    return await askNode(pool, address);
+    return await findNodeAt(pool, address);
   } catch (error) {
     const isTemporary = error instanceof TribError && (error.code === 'connect' || error.code === 'timeout');
     if (!isTemporary) throw error;

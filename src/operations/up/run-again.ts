@@ -21,7 +21,7 @@ import type { Address, Credentials } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { openPool } from '../../runtime/open-pool.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
-import { askServer } from '../../survey/sentinels.ts';
+import { askLocalServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
 import { create } from '../create/run.ts';
 import { impatient, untilReady } from '../wait/run.ts';
@@ -125,7 +125,7 @@ async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Prom
   const pool = openPool(options);
   try {
     for (const node of nodes.filter(({ sentinel }) => sentinel !== true)) {
-      const view = isRunning(node) ? await askServer(pool, addressOf(node)) : undefined;
+      const view = isRunning(node) ? await askLocalServer(pool, addressOf(node)) : undefined;
       if (view !== undefined && (view.keyCount > 0 || (view.loading && view.role === 'master'))) return true;
     }
     return false;

@@ -11,7 +11,7 @@ import { type TlsFiles, tlsDirectives } from '../../local/tls.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { openPool } from '../../runtime/open-pool.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
-import { askServer } from '../../survey/sentinels.ts';
+import { askLocalServer } from '../../survey/sentinels.ts';
 import { check } from '../check/run.ts';
 import { wait } from '../wait/run.ts';
 
@@ -74,7 +74,7 @@ async function untilConnected(
   const deadlineMs = clock.monotonicMs() + readyTimeoutMs;
   try {
     for (const { port } of replicas) {
-      while ((await askServer(pool, { host: '127.0.0.1', port })).linkUp !== true) {
+      while ((await askLocalServer(pool, { host: '127.0.0.1', port })).linkUp !== true) {
         if (clock.monotonicMs() > deadlineMs)
           throw new TribError('timeout', `The replica on port ${port} did not connect to its master.`);
         await delay(clock, 10);

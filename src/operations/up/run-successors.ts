@@ -23,7 +23,7 @@ import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
-import { askServer } from '../../survey/sentinels.ts';
+import { askLocalServer } from '../../survey/sentinels.ts';
 import { survey } from '../../survey/survey.ts';
 
 const lookEveryMs = 100;
@@ -49,7 +49,7 @@ export function replaceEndedMasters(
       const topology = cluster.masterName === undefined ? await survey(tools.pool, running) : undefined;
       const masters =
         topology === undefined ? [] : slotHolders(topology).filter(({ address }) => hasEnded(address));
-      const views = await Promise.all(running.map((address) => askServer(tools.pool, address)));
+      const views = await Promise.all(running.map((address) => askLocalServer(tools.pool, address)));
       const followed =
         masters.find(({ id }) =>
           topology?.nodes.some((node) => node.masterId === id && !hasEnded(node.address)),
@@ -84,7 +84,7 @@ async function* promoteOne(
       .sort((a, b) => offsetOf(b) - offsetOf(a));
     if (best === undefined) continue;
     // It refuses if it has just been elected.
-    const [reply] = await pool.at(best.address).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
+    const [reply] = await pool.at(best).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
     const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
     if (!(reply instanceof ReplyError)) yield { type: 'note', severity: 'note', message };
     return;

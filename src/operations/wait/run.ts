@@ -83,7 +83,9 @@ async function lookAt(
   goals: Goals & GroupGoals,
 ): Promise<Look> {
   try {
-    const topology = await unlessSentinel(survey(pool, seeds, { ...more, timeoutMs: patienceMs }));
+    const topology = await unlessSentinel(
+      survey(pool, seeds, { ...more, timeoutMs: patienceMs, anyCluster: true }),
+    );
     if (topology === undefined) {
       const group = await surveyGroup(pool, seeds, patienceMs);
       const marks = new Map([...groupGoalsOf(group), ...goals]);

@@ -19,6 +19,8 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
 export interface CopyLibraries {
   readonly kind: 'copy-libraries';
   readonly source: Address;
+  /** Its node ID, or the run ID of an external server. Plans of earlier versions lack it. */
+  readonly sourceId?: string | undefined;
   /** The source is the server of an import, which has its own credentials. */
   readonly isExternal: boolean;
   readonly target: NodeRef;

@@ -6,6 +6,8 @@ export interface ImportKeys {
   readonly kind: 'import-keys';
   /** The external server. Its password is not stored; the user gives it again to resume. */
   readonly source: Address;
+  /** Its run ID. Plans of earlier versions lack it. */
+  readonly sourceId?: string | undefined;
   /** Masters with slots when the plan was made. */
   readonly masters: readonly NodeRef[];
   /** Keep the keys on the source. */

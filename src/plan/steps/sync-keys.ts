@@ -16,6 +16,9 @@ export interface SyncKeys {
   /** The masters of both sides when the plan was made. */
   readonly sourceMasters: readonly Address[];
   readonly masters: readonly NodeRef[];
+  /** The IDs of `sourceMasters`, and the names of their data set. Plans of earlier versions lack them. */
+  readonly sourceIds?: readonly string[] | undefined;
+  readonly sourceNames?: readonly string[] | undefined;
   /** Number of keys on the source when the plan was made, matching or not. */
   readonly keys: number;
   readonly match?: string | undefined;

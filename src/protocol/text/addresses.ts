@@ -46,6 +46,11 @@ export function sameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && a.host === b.host;
 }
 
+/** True for a host that means another machine wherever it is used. */
+export function isLoopback(host: string): boolean {
+  return /^(127\.[\d.]+|::1|localhost)$/i.test(host);
+}
+
 /** Splits an argument into addresses. An argument without any is returned as it is, so that the error can quote it. */
 export function splitAddresses(word: string): readonly string[] {
   return word.match(addressInText) ?? [word];

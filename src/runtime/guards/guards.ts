@@ -1,6 +1,6 @@
 /** Keeps one guard for each master that receives keys during a plan. */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type GuardOptions, TargetGuard } from './target-guard.ts';
 
 export class Guards {
@@ -13,10 +13,10 @@ export class Guards {
     this.#options = options;
   }
 
-  of(target: Address): TargetGuard {
-    const name = formatAddress(target);
-    const guard = this.#guards.get(name) ?? new TargetGuard(target, this.#pool, this.#options);
-    this.#guards.set(name, guard);
+  of(target: Peer): TargetGuard {
+    const { id } = target;
+    const guard = this.#guards.get(id) ?? new TargetGuard(target, this.#pool, this.#options);
+    this.#guards.set(id, guard);
     return guard;
   }
 

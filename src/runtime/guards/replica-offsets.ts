@@ -2,6 +2,7 @@
  * Finds out how much of a master's writes its replicas have. Asks the replicas themselves: they acknowledge to their
  * master only once a second, and WAIT covers only the writes of its own connection.
  */
+import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { within } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -11,8 +12,7 @@ import type { NodeLine } from '../../protocol/text/nodes.ts';
 /** A replica that hangs delays one query by this time; it is not asked again before it has replied. */
 const patienceMs = 100;
 
-interface Replica {
-  readonly address: Address;
+interface Replica extends Peer {
   /** Its last INFO replication; undefined if it is unreachable. */
   info?: InfoFields | undefined;
   isAsked?: boolean;
@@ -40,10 +40,7 @@ export class ReplicaOffsets {
           (line) =>
             line.masterId === masterId && (this.#replicas.has(line.id) || !line.flags.includes('fail')),
         )
-        .map(({ id, ip, hostname, port }) => [
-          id,
-          this.#replicas.get(id) ?? { address: { host: ip || hostname, port } },
-        ]),
+        .map((line) => [line.id, this.#replicas.get(line.id) ?? peerOfLine(line)]),
     );
   }
 
@@ -62,7 +59,7 @@ export class ReplicaOffsets {
   async #update(replica: Replica): Promise<void> {
     replica.isAsked = true;
     replica.info = await this.#pool
-      .at(replica.address)
+      .at(replica)
       .call(['INFO', 'replication'])
       .then(
         (reply) => parseInfo(String(reply)),

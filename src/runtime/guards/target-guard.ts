@@ -2,7 +2,9 @@
  * Guards a master while it receives keys. Holds keys back while too many are on none of its replicas, stops at the
  * first evictions, and remembers which keys a failover could lose.
  */
+
 import { ConnectionLost } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
@@ -12,7 +14,7 @@ import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts'
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { parseNodes } from '../../protocol/text/nodes.ts';
-import { clusterNodes, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import type { TribEvent } from '../events.ts';
 import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
@@ -55,11 +57,11 @@ interface Pending extends KeyBatch {
 }
 
 export class TargetGuard {
+  readonly id: string;
   readonly address: Address;
   readonly #pool: ClientPool;
   readonly #options: GuardOptions;
   readonly #offsets: ReplicaOffsets;
-  #id = '';
   #pending: Pending[] = [];
   /** The state at the last look at which the node was a master. */
   #info: InfoFields | undefined;
@@ -77,7 +79,8 @@ export class TargetGuard {
   /** True if keys were confirmed without a replica. */
   wasUnreplicated = false;
 
-  constructor(address: Address, pool: ClientPool, options: GuardOptions) {
+  constructor({ id, address }: Peer, pool: ClientPool, options: GuardOptions) {
+    this.id = id;
     this.address = address;
     this.#pool = pool;
     this.#options = options;
@@ -99,14 +102,14 @@ export class TargetGuard {
 
   /** The error if the master has evicted keys without the operator's consent. */
   get eviction(): TribError | undefined {
-    if (this.evictedKeys === 0 || this.#options.mayEvict(this.#id)) return undefined;
+    if (this.evictedKeys === 0 || this.#options.mayEvict(this.id)) return undefined;
     return keysEvicted(this.address, this.evictedKeys, this.#memory);
   }
 
   /** The error if the master must not receive more keys. Redis's atomic import would ignore the limit. */
   get overflow(): TribError | undefined {
     const { usedBytes, limitBytes } = this.#memory;
-    if (this.evictedKeys > 0 || usedBytes <= limitBytes || this.#options.mayEvict(this.#id))
+    if (this.evictedKeys > 0 || usedBytes <= limitBytes || this.#options.mayEvict(this.id))
       return this.eviction;
     return outOfMemory(this.address, `it uses ${byteCount(usedBytes)} of ${byteCount(limitBytes)}.`);
   }
@@ -155,7 +158,7 @@ export class TargetGuard {
   }
 
   get #maxPendingKeys(): number {
-    const isLimited = Number.isFinite(this.#memory.limitBytes) && !this.#options.mayEvict(this.#id);
+    const isLimited = Number.isFinite(this.#memory.limitBytes) && !this.#options.mayEvict(this.id);
     if (isLimited && isNearLimit(this.#memory)) return maxPendingKeysNearLimit;
     const isFree = this.#info !== undefined && !isLimited && this.#replicas.length === 0;
     return isFree ? Number.POSITIVE_INFINITY : maxPendingKeys;
@@ -219,7 +222,7 @@ export class TargetGuard {
     const questions = ['memory', 'stats', 'replication'].map((section) => ['INFO', section]);
     const lists = this.#nowMs - this.#listedMs > listReplicasEveryMs;
     const replies = await this.#pool
-      .at(this.address)
+      .at(this)
       .demandAll(lists ? [...questions, clusterNodes] : questions)
       .catch((cause: unknown) => {
         // Steps treat a master that is busy or loading like one that is restarting: they try again.
@@ -227,9 +230,8 @@ export class TargetGuard {
       });
     if (lists) {
       const lines = parseNodes(String(replies.pop()));
-      this.#id = ownLineOf(lines)?.id ?? '';
       this.#listedMs = this.#nowMs;
-      if (this.#options.ignoreLaggingReplicas !== true) this.#offsets.learn(this.#id, lines);
+      if (this.#options.ignoreLaggingReplicas !== true) this.#offsets.learn(this.id, lines);
     }
     return parseInfo(replies.join('\n'));
   }

@@ -65,7 +65,7 @@ export class Job {
     const { pool, clock } = this.#tools;
     this.#startedAt = new Date(clock.nowMs()).toISOString();
     this.#listener = new JobListener(pool, clock, (question) => this.#answer(question));
-    await this.#listener.listen(answeringMasters(topology).map(({ address }) => address));
+    await this.#listener.listen(answeringMasters(topology));
   }
 
   #answer({ change }: Question): Answer {

@@ -2,11 +2,11 @@
  * Announces a running job to its cluster: subscribes to a Pub/Sub channel on every master and answers questions
  * there. Runs in the background and never fails. If the user may not access the channel, the job stays unannounced.
  */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type Answer, encodeAnswer, jobsChannel, parseQuestion, type Question } from './messages.ts';
 
 const timeoutMs = 5000;
@@ -31,7 +31,7 @@ export class JobListener {
   }
 
   /** Resolves after the first attempt on every node. */
-  async listen(nodes: readonly Address[]): Promise<void> {
+  async listen(nodes: readonly Peer[]): Promise<void> {
     await Promise.all(nodes.map((node) => this.#listenAt(node)));
   }
 
@@ -41,7 +41,7 @@ export class JobListener {
     for (const subscription of this.#subscriptions.values()) subscription.close();
   }
 
-  async #listenAt(node: Address): Promise<void> {
+  async #listenAt(node: Peer): Promise<void> {
     const client = this.#pool.at(node, 'jobs');
     // MIGRATE needs the last connections of a node; the other masters announce the job too.
     if (this.#closed || !client.allowance.take(client)) return;
@@ -53,7 +53,7 @@ export class JobListener {
         onMessage: (text) => this.#onQuestion(node, text),
         onLost: () => this.#listenLater(node),
       });
-      this.#subscriptions.set(formatAddress(node), subscription);
+      this.#subscriptions.set(node.id, subscription);
       if (this.#closed) subscription.close();
     } catch (error) {
       // Other errors, such as a missing permission, are permanent.
@@ -63,7 +63,7 @@ export class JobListener {
     }
   }
 
-  #listenLater(node: Address): void {
+  #listenLater(node: Peer): void {
     if (this.#closed) return;
     const timer = this.#clock.after(retryMs, () => {
       this.#timers.delete(timer);
@@ -72,7 +72,7 @@ export class JobListener {
     this.#timers.add(timer);
   }
 
-  #onQuestion(node: Address, text: string): void {
+  #onQuestion(node: Peer, text: string): void {
     const question = parseQuestion(text);
     if (question === undefined || this.#closed || this.#answered.has(question.answerTo)) return;
     this.#answered.add(question.answerTo);

@@ -35,7 +35,7 @@ export async function findExternalMigrations(
   const known = new SlotSet(ofJobs.flatMap(({ slots }) => [...slots]));
   const isExplained = [...slotsInDoubt(first)].every((slot) => known.has(slot));
   const movers = isExplained ? [] : await findMovers(tools, first, known);
-  const masters = answeringMasters(first).map(({ address }) => address);
+  const masters = answeringMasters(first);
   const isSilent = !isExplained && (await hasSilentJob(tools.pool, masters, tools.clock));
   const topology = isExplained ? first : await look();
   const groups = [

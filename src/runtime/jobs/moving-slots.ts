@@ -32,7 +32,7 @@ export async function movingSlots(
 ): Promise<MovingSlots[]> {
   const open = openSlotsIn(topology);
   if (open.length === 0) return [];
-  const masters = answeringMasters(topology).map(({ address }) => address);
+  const masters = answeringMasters(topology);
   const answers = await askJobs(pool, masters, clock);
   const found: MovingSlots[] = [];
   const unknown: OpenSlots[] = [];
@@ -80,9 +80,9 @@ async function watched(
   const keysOf = ({ sourceId, targetId, slots }: OpenSlots): Promise<number[]> =>
     Promise.all(
       [sourceId, targetId].map(async (id) => {
-        const address = nodeById(topology, id)?.address;
+        const node = nodeById(topology, id);
         const counts =
-          address === undefined ? [] : await countKeys(pool.at(address), slots).catch(noneIfUnreachable);
+          node === undefined ? [] : await countKeys(pool.at(node), slots).catch(noneIfUnreachable);
         return counts.reduce((sum, count) => sum + count, 0);
       }),
     );

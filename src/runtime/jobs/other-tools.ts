@@ -72,11 +72,8 @@ async function findMover(
   return busy === undefined ? undefined : { node, address: busy.address };
 }
 
-async function listClients(
-  { pool }: Pick<JobTools, 'pool'>,
-  { address }: ClusterNode,
-): Promise<ListedClient[]> {
-  return parseClients(String(await pool.at(address).call(['CLIENT', 'LIST'], { repeatable: true })));
+async function listClients({ pool }: Pick<JobTools, 'pool'>, node: ClusterNode): Promise<ListedClient[]> {
+  return parseClients(String(await pool.at(node).call(['CLIENT', 'LIST'], { repeatable: true })));
 }
 
 /** Number of keys by migrating slot. Importing slots have -1, since clients write to them too. */
@@ -84,10 +81,10 @@ type SlotState = ReadonlyMap<number, number>;
 
 async function stateOf(
   { pool }: Pick<JobTools, 'pool'>,
-  { address }: ClusterNode,
+  node: ClusterNode,
   slots: SlotSet,
 ): Promise<SlotState> {
-  const client = pool.at(address);
+  const client = pool.at(node);
   const own = await fetchOwnNode(client);
   const openIn = (list: readonly OpenSlot[] = []): number[] =>
     list.map(({ slot }) => slot).filter((slot) => slots.has(slot));

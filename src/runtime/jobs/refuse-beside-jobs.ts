@@ -1,9 +1,10 @@
 /** Refuses to move slots while another trib process changes slots of the same cluster, and names that process. */
+
 import { findProblems } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
 import { Conflict } from '../conflict.ts';
 import type { JobTools } from './job.ts';
 import { describeJob } from './job-text.ts';
@@ -15,7 +16,7 @@ export async function otherSlotJobs(
   { pool, clock, jobId }: JobTools,
   topology: Topology,
 ): Promise<readonly Answer[]> {
-  const masters = answeringMasters(topology).map(({ address }) => address);
+  const masters = answeringMasters(topology);
   const answers = await askJobs(pool, masters, clock);
   return answers.filter(({ job, slots }) => job.id !== jobId && slots.length > 0);
 }
@@ -27,7 +28,7 @@ export async function refuseBesideJobs(tools: JobTools, topology: Topology): Pro
 }
 
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
-  const seed = formatAddress(topology.seed);
+  const seed = seedsOf(topology);
   return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
     hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: trib pace ${seed}`,
   });

@@ -3,6 +3,7 @@
  * answers there (listener.ts), so a killed process leaves nothing to clean up.
  */
 
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -53,7 +54,7 @@ const answerTimeoutMs = 1000;
  */
 export async function runningJobs(
   pool: ClientPool,
-  nodes: readonly Address[],
+  nodes: readonly Peer[],
   clock: Clock,
 ): Promise<readonly RunningJob[]> {
   return (await askJobs(pool, nodes, clock)).map(({ job }) => job);
@@ -62,7 +63,7 @@ export async function runningJobs(
 /** Like `runningJobs`, with the full answers. With `change`, each job first changes its pace. */
 export async function askJobs(
   pool: ClientPool,
-  nodes: readonly Address[],
+  nodes: readonly Peer[],
   clock: Clock,
   change?: PaceChange,
 ): Promise<readonly Answer[]> {
@@ -78,21 +79,17 @@ export async function askJobs(
  * True if a job listens but does not answer: it is suspended, or its host has lost its network. A killed job does not
  * listen.
  */
-export async function hasSilentJob(
-  pool: ClientPool,
-  nodes: readonly Address[],
-  clock: Clock,
-): Promise<boolean> {
+export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<boolean> {
   const answers = await askJobs(pool, nodes, clock);
   return Math.max(0, ...(await countAll(pool, nodes, clock))) > answers.length;
 }
 
-function countAll(pool: ClientPool, nodes: readonly Address[], clock: Clock): Promise<number[]> {
+function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<number[]> {
   return Promise.all(nodes.map((node) => countListeners(pool, node, clock)));
 }
 
 /** 0 if the node does not answer. */
-function countListeners(pool: ClientPool, node: Address, clock: Clock): Promise<number> {
+function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
   return new Promise((resolve) => {
     // Connecting to an unreachable node can take longer than the timeout of the command.
     const timer = clock.after(answerTimeoutMs, () => resolve(0));
@@ -111,7 +108,7 @@ function countListeners(pool: ClientPool, node: Address, clock: Clock): Promise<
 /** The answers of `count` jobs, or of those that answer in time. Throws a TribError. */
 async function exchange(
   pool: ClientPool,
-  node: Address,
+  node: Peer,
   clock: Clock,
   count: number,
   change: PaceChange | undefined,

@@ -23,7 +23,7 @@ const pauseMs = 25;
 /** A node that cannot be notified does not fail the step: a later step checks whether all agree. */
 export async function announceSlots(step: AnnounceSlots, context: StepContext): Promise<'done' | 'already'> {
   const { owner, slots, nodes } = step;
-  const own = await fetchOwnNode(context.pool.at(owner.address));
+  const own = await fetchOwnNode(context.pool.at(owner));
   const owned = SlotSet.fromRanges(own?.slots ?? []);
   const announced = [...SlotSet.fromRanges(slots)].filter((slot) => owned.has(slot));
   if (own === undefined || announced.length === 0) return 'already';
@@ -62,7 +62,7 @@ class Announcement {
     this.#epoch = epoch;
     this.#node = node;
     this.#context = context;
-    this.#client = context.pool.at(node.address);
+    this.#client = context.pool.at(node);
   }
 
   async run(): Promise<'done' | 'already'> {

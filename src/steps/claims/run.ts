@@ -27,15 +27,15 @@ export async function takeSlots(
   context: StepContext,
 ): Promise<'done' | 'already'> {
   const { pool } = context;
-  const client = pool.at(node.address);
+  const client = pool.at(node);
   const lines = await fetchNodes(client);
   const own = demandMaster(lines, client);
   const owned = SlotSet.fromRanges(own.slots);
-  const goneTo = target === undefined ? [] : ((await fetchOwnNode(pool.at(target.address)))?.slots ?? []);
+  const goneTo = target === undefined ? [] : ((await fetchOwnNode(pool.at(target)))?.slots ?? []);
   const gone = SlotSet.fromRanges(goneTo);
   const missing = [...SlotSet.fromRanges(slots)].filter((slot) => !owned.has(slot) && !gone.has(slot));
   if (missing.length === 0) return 'already';
-  const taker = target === undefined ? undefined : pool.at(target.address);
+  const taker = target === undefined ? undefined : pool.at(target);
   const importing = setSlots(missing, 'IMPORTING', node.id);
   // Otherwise the target imports first, so that no client is redirected there in vain.
   const importsLast = taker !== undefined && (await mayTakeUnclaimed(taker));
@@ -120,7 +120,7 @@ export async function dropClaim(
   { node, owner, slots, opens }: DropClaim,
   { pool }: StepContext,
 ): Promise<'done' | 'already'> {
-  const [loser, winner] = [pool.at(node.address), pool.at(owner.address)];
+  const [loser, winner] = [pool.at(node), pool.at(owner)];
   const lines = await fetchNodes(loser);
   const own = demandMaster(lines, loser);
   const kept = SlotSet.fromRanges(demandMaster(await fetchNodes(winner), winner).slots);

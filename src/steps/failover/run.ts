@@ -20,7 +20,7 @@ import {
 } from '../../protocol/text/server-replies.ts';
 import { askLoadedNode } from '../../runtime/ask-loaded.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
-import { askNode, askPatiently } from '../../survey/survey.ts';
+import { askNode, askPatiently } from '../../survey/ask-node.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -38,7 +38,7 @@ export async function failover(
   { replica, master, way }: Failover,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const view = await askLoadedNode(context, replica.address);
+  const view = await askLoadedNode(context, replica);
   if (isServing(view)) return 'already';
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && handsOverOnlyWrites(versionFrom(view))) await untilWritten(replica, context);
@@ -51,19 +51,19 @@ export async function takeOver(
   { node, master }: TakeOver,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const before = await askLoadedNode(context, node.address);
+  const before = await askLoadedNode(context, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();
   try {
     await replicate({ kind: 'replicate', node, master, formerMasterId: '' }, context);
     await waitReplicaSync({ kind: 'wait-replica-sync', replica: node, master }, context);
     // A bundled node that is alone does not count as a minority.
-    if (!before.isBundled) await untilRejoinDelayEnds(node.address, joinedMs, context);
+    if (!before.isBundled) await untilRejoinDelayEnds(node, joinedMs, context);
     return await failover({ kind: 'failover', replica: node, master, way: 'manual' }, context);
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     // If the master dies, the cluster may elect this node.
-    const view = await askLoadedNode(context, node.address).catch(() => undefined);
+    const view = await askLoadedNode(context, node).catch(() => undefined);
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }
@@ -116,16 +116,16 @@ const pingWithinMs = 12_000;
 /**
  * Waits for the first bytes of the master's replication stream. On timeout the failover itself reports the reason.
  */
-async function untilWritten({ address }: NodeRef, context: StepContext): Promise<void> {
+async function untilWritten(node: NodeRef, context: StepContext): Promise<void> {
   const longestMs = Math.min(pingWithinMs, context.joinTimeoutMs);
   await poll(
     context,
     async (elapsedMs) => {
-      const { replication } = await askNode(context.pool, address);
+      const { replication } = await askNode(context.pool, node);
       const isLate = elapsedMs >= longestMs;
       return isLate || (replication.offset ?? 0) > 0 ? undefined : 'its master has written nothing yet';
     },
-    (reason) => new TribError('timeout', `${formatAddress(address)} cannot be promoted: ${reason}.`),
+    (reason) => new TribError('timeout', `${formatAddress(node.address)} cannot be promoted: ${reason}.`),
   );
 }
 
@@ -133,13 +133,13 @@ async function untilWritten({ address }: NodeRef, context: StepContext): Promise
 const busLinkMs = 2000;
 const busLinkPauseMs = 100;
 
-async function sendFailover({ address }: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
+async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
   // A new replica may have begun to load the data of its master since it was last asked.
   const send = async (): Promise<Reply> => {
     for (const startMs = clock.monotonicMs(); ; await delay(clock, busLinkPauseMs)) {
-      const [reply = null] = await pool.at(address).pipeline([command]);
+      const [reply = null] = await pool.at(node).pipeline([command]);
       const isOver =
         clock.monotonicMs() - startMs > context.joinTimeoutMs || context.signal?.aborted === true;
       if (isOver || !(reply instanceof ReplyError && isLoading(reply.message))) return reply;
@@ -148,7 +148,7 @@ async function sendFailover({ address }: NodeRef, way: FailoverWay, context: Ste
   let reply = await send();
   const startMs = clock.monotonicMs();
   while (reply instanceof ReplyError && isMasterAway(reply.message)) {
-    const { masterLinkUp } = await askNode(pool, address);
+    const { masterLinkUp } = await askNode(pool, node);
     if (masterLinkUp !== true || clock.monotonicMs() - startMs > busLinkMs) break;
     await delay(clock, busLinkPauseMs);
     reply = await send();
@@ -158,13 +158,13 @@ async function sendFailover({ address }: NodeRef, way: FailoverWay, context: Ste
   if (isMasterAway(reply.message)) {
     throw new TribError(
       'unsafe',
-      `${formatAddress(address)} is not connected to its master, which therefore cannot hand over.`,
+      `${formatAddress(node.address)} is not connected to its master, which therefore cannot hand over.`,
       {
         hint: 'To promote it anyway, use trib failover with --force. Writes that it has not received are lost.',
       },
     );
   }
-  throw refusal(address, command, reply);
+  throw refusal(node.address, command, reply);
 }
 
 const afterElection =
@@ -187,7 +187,7 @@ async function untilPromoted(
   await poll(
     { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, attemptMs * attempts) },
     async (elapsedMs) => {
-      const views = await askPatiently(context.pool, [replica.address]);
+      const views = await askPatiently(context.pool, [replica]);
       if (typeof views === 'string') return views;
       const [view] = views;
       if (view !== undefined && hasWon(view, master)) return undefined;

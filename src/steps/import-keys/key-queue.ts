@@ -1,9 +1,9 @@
 /** Queues keys that are listed but not sent yet, by target master and database. */
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { Peer } from '../../client/peer.ts';
 
 /** Keys for one or a few MIGRATE commands. */
 export interface Batch {
-  readonly target: Address;
+  readonly target: Peer;
   /** Database on source and target. */
   readonly database: number;
   readonly keys: readonly Buffer[];
@@ -40,9 +40,9 @@ export class KeyQueue {
   }
 
   /** Ignores keys after the end. */
-  add(target: Address, database: number, key: Buffer): void {
+  add(target: Peer, database: number, key: Buffer): void {
     if (this.#ended) return;
-    const name = `${formatAddress(target)} ${database}`;
+    const name = `${target.id} ${database}`;
     const lane = this.#lanes.get(name);
     if (lane === undefined) this.#lanes.set(name, { target, database, keys: [key] });
     else lane.keys.push(key);

@@ -3,14 +3,17 @@
  * key only after its master has it. If the cluster already has a key, the values are compared, and a different one is
  * left alone. Slots may move meanwhile. Source: https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
  */
+
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isReadOnly, isUnknownCommand, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
-import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
+import type { KeyRouter } from '../../survey/key-router.ts';
+import { addressForPeers } from '../../survey/peer-address.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
 import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../transfer/migrate/migrate.ts';
@@ -18,6 +21,7 @@ import { Patience } from '../../transfer/migrate/patience.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { Batch } from './key-queue.ts';
 import { newerSource } from './payload-check.ts';
+import { wrongRoute } from './route.ts';
 
 /** Shorter limit before the first success: the source may be unable to reach the cluster at all. */
 const firstPatienceMs = 5000;
@@ -55,16 +59,26 @@ class SlotOpen extends TemporaryError {
 export class Migrator {
   readonly result: KeysMigrated = { written: 0, already: 0, left: [] };
   readonly #context: StepContext;
-  readonly #owners: SlotOwners;
+  readonly #router: KeyRouter;
   readonly #guard: SizeGuard;
   readonly #copy: boolean;
   readonly #sender: Sender;
   readonly #differing = new Set<string>();
+  /** Resolves when the source is known to reach the cluster. */
+  #route: Promise<void> | undefined;
+  /** The key that was copied to find that out. */
+  #tried: Buffer | undefined;
   /** UNLINK does not block the clients of the source; Redis before 4.0 has only DEL. */
   #deletion: 'UNLINK' | 'DEL' = 'UNLINK';
 
-  constructor(owners: SlotOwners, guard: SizeGuard, copy: boolean, context: StepContext) {
-    this.#owners = owners;
+  constructor(
+    router: KeyRouter,
+    guard: SizeGuard,
+    { copy, triesRoute }: { readonly copy: boolean; readonly triesRoute: boolean },
+    context: StepContext,
+  ) {
+    this.#route = triesRoute ? undefined : Promise.resolve();
+    this.#router = router;
     this.#guard = guard;
     this.#copy = copy;
     this.#context = context;
@@ -97,7 +111,7 @@ export class Migrator {
         if (!(error instanceof TemporaryError || error instanceof ConnectionLost)) throw error;
         const goesWell = this.result.written + this.result.already > 0;
         if (patience.isOver(goesWell ? undefined : firstPatienceMs)) {
-          const target = this.#owners.announced(group.target);
+          const target = this.#router.announced(group.target) ?? group.target.address;
           throw cannotSend(source.address, target, patience, error.message, whenUnsent);
         }
         // Keys that did arrive are no longer listed, or are found equal.
@@ -109,7 +123,7 @@ export class Migrator {
         await patience.pause();
       }
       if (groups.length > 0 || later.length === 0) continue;
-      await this.#owners.refresh().catch(() => {});
+      await this.#router.refresh().catch(() => {});
       groups = this.#byOwner({ ...group, keys: later });
       later = [];
     }
@@ -119,10 +133,9 @@ export class Migrator {
   #byOwner({ target: last, database, keys }: Batch): Batch[] {
     const groups = new Map<string, Batch & { keys: Buffer[] }>();
     for (const key of keys) {
-      const target = this.#owners.of(keySlot(key.latin1Slice())) ?? last;
-      const name = formatAddress(target);
-      const group = groups.get(name);
-      if (group === undefined) groups.set(name, { target, database, keys: [key] });
+      const target = this.#router.of(keySlot(key.latin1Slice())) ?? last;
+      const group = groups.get(target.id);
+      if (group === undefined) groups.set(target.id, { target, database, keys: [key] });
       else group.keys.push(key);
     }
     return [...groups.values()];
@@ -138,10 +151,37 @@ export class Migrator {
       return keys.slice(1);
     }
     const portion = { ...batch, keys: now };
+    // A key that has gone cannot try the route, and needs none.
+    if (this.#route === undefined && (await source.demand(['EXISTS', ...now.slice(0, 1)])) === 0)
+      return keys.slice(1);
+    this.#route ??= this.#tryRoute(source, { ...batch, keys: now.slice(0, 1) }).catch((error: unknown) => {
+      if (error instanceof TemporaryError || error instanceof ConnectionLost) this.#route = undefined;
+      throw error;
+    });
+    await this.#route;
     const verdict = await this.#migrate(source, portion, this.#context.moveOptions.replace);
     if (verdict === 'moved') this.#countWritten(portion);
     if (verdict === 'busy') await this.#settleBusy(source, portion);
     return keys.slice(now.length);
+  }
+
+  /** Copies one key, and looks whether it has arrived. It is found equal when its turn comes. */
+  async #tryRoute(source: NodeClient, batch: Batch): Promise<void> {
+    const { target, database, keys } = batch;
+    const verdict = await this.#migrate(source, batch, false, true);
+    const exists = ['EXISTS', ...keys];
+    const [arrived] = await this.#context.pool.at(target).in(database).pipeline([exists]);
+    if (verdict === 'moved') this.#tried = keys[0];
+    if (verdict !== 'gone' && arrived === 1) return;
+    // The key has expired or its slot is moving, so it shows nothing.
+    if (verdict === 'gone' || arrived !== 0 || (await source.demand(exists)) === 0)
+      throw new TemporaryError('the key with which trib tried the route has gone');
+    const where = formatAddress(this.#router.announced(target) ?? target.address);
+    const key = keyName({ key: keys[0] ?? Buffer.alloc(0), database });
+    throw wrongRoute(
+      `It has copied a key to ${where}, but the master with that address did not get it.`,
+      `The source has all its keys. The other server now has the key ${key} too.`,
+    );
   }
 
   /**
@@ -171,7 +211,9 @@ export class Migrator {
       if (!this.#differing.has(name)) this.result.left.push({ key, database, why: 'differs' });
       this.#differing.add(name);
     }
-    this.result.already += equal.length;
+    const tried = equal.filter((key) => this.#tried?.equals(key));
+    this.#countWritten({ ...batch, keys: tried });
+    this.result.already += equal.length - tried.length;
     if (missing.length === 0) return;
     const rest = { ...batch, keys: missing };
     const verdict = await this.#migrate(source, rest, false);
@@ -198,15 +240,20 @@ export class Migrator {
   }
 
   /** Throws TemporaryError, a ConnectionLost or a TribError. */
-  async #migrate(source: NodeClient, { target, database, keys }: Batch, replace: boolean): Promise<Verdict> {
+  async #migrate(
+    source: NodeClient,
+    { target, database, keys }: Batch,
+    replace: boolean,
+    copy = this.#copy,
+  ): Promise<Verdict> {
     const { pace, pool, signal } = this.#context;
     const client = pool.at(target);
     // Connect first: this shows whether the target needs the password.
     await client.connect();
     await pace?.pass(keys.length, signal);
-    const announced = this.#owners.announced(target);
+    const announced = this.#router.announced(target) ?? (await addressForPeers(client));
     const credentials = client.acceptedCredentials;
-    const way = { target: announced, credentials, database, copy: this.#copy, replace };
+    const way = { target: announced, credentials, database, copy, replace };
     const [reply = null] = await this.#sender.send({ source, target: client }, way, [keys]);
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
@@ -214,21 +261,21 @@ export class Migrator {
   }
 
   /** Slots may move or fail over while keys are sent, which changes their masters. */
-  #judge(reply: Reply, source: Address, target: Address): Verdict {
-    const redirected = reply instanceof ReplyError ? redirectionIn(reply.message, target) : undefined;
+  #judge(reply: Reply, source: Address, target: Peer): Verdict {
+    const redirected = reply instanceof ReplyError ? this.#router.follow(reply.message, target) : undefined;
     if (reply instanceof ReplyError && redirected?.kind === 'ASK')
       throw new SlotOpen(reply.message, redirected.slot);
     // If one slot has moved, others probably have too: survey once for all.
     if (reply instanceof ReplyError && (redirected !== undefined || isReadOnly(reply.message)))
       throw new TemporaryError(reply.message);
-    return judgeMigrate(reply, source, target);
+    return judgeMigrate(reply, source, target.address);
   }
 
   #countWritten({ target, database, keys }: Batch): void {
     if (keys.length === 0) return;
     this.result.written += keys.length;
     const names = keys.map((key) => keyName({ key, database }));
-    this.#context.emit({ type: 'keys-written', target, keys: keys.length, names });
+    this.#context.emit({ type: 'keys-written', target: target.address, keys: keys.length, names });
   }
 }
 

@@ -30,7 +30,7 @@ export async function refuseNewerSource(
   const payloads = possiblePayloads(payload, isBundledNode(parseInfo(String(info))));
   await Promise.all(
     [...keyOfEachMaster(topology)].map(async ([node, key]) => {
-      const target = pool.at(node.address);
+      const target = pool.at(node);
       const questions = payloads.map((each) => versionQuestion(Buffer.from(key), each));
       const replies = await target.pipeline(questions, { repeatable: true });
       // Other replies are inconclusive; the first MIGRATE will show.

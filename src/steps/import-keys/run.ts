@@ -11,11 +11,13 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
-import { SlotOwners } from '../../survey/slot-owners.ts';
+import { serverOfPlan } from '../../survey/addresses.ts';
+import { openRouter } from '../../survey/key-router.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
+import { isInDoubt } from './route.ts';
 import { inspectSource, poolOfSource } from './source.ts';
 
 /**
@@ -27,27 +29,30 @@ const scanCount = 1000;
 
 /** Throws a TribError ("unsafe") at the end if keys could not be imported, and Interrupted. */
 export async function importKeys(step: ImportKeys, context: StepContext): Promise<'done' | 'already'> {
-  const sources = poolOfSource(context.pool, context.sourceCredentials);
+  const sources = poolOfSource(context.pool, context);
   try {
+    const source = await serverOfPlan(sources, step.source, step.sourceId);
     const planned = databasesOfStep(step);
     const inspect = async (): Promise<DatabaseKeys[]> =>
-      (await inspectSource(sources, step.source)).filter(({ database }) => planned.includes(database));
+      (await inspectSource(sources, source)).filter(({ database }) => planned.includes(database));
     const databases = await inspect();
     const keys = sumOf(databases);
     if (keys === 0) return 'already';
-    const owners = new SlotOwners(
-      context.pool,
-      context.clock,
-      step.masters.map(({ address }) => address),
-    );
-    await owners.refresh();
-    const judge = step.masters[0]?.address;
+    const router = await openRouter(context.pool, step.masters);
+    const triesRoute = await isInDoubt({
+      source,
+      sources,
+      masters: step.masters,
+      router,
+      pool: context.pool,
+    });
+    const [judge] = step.masters;
     const guard = await SizeGuard.of(
-      { source: sources.at(step.source), stream: sources.at(step.source, 'sizes') },
+      { source: sources.at(source), stream: sources.at(source, 'sizes') },
       context,
       judge === undefined ? undefined : context.pool.at(judge),
     );
-    const migrator = new Migrator(owners, guard, step.copy, context);
+    const migrator = new Migrator(router, guard, { copy: step.copy, triesRoute }, context);
     const queue = new KeyQueue();
     const progress = (): void =>
       context.emit({
@@ -58,7 +63,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         total: keys,
       });
     const send = async (_: unknown, index: number): Promise<void> => {
-      const client = sources.at(step.source, `migrate ${index}`);
+      const client = sources.at(source, `migrate ${index}`);
       for (;;) {
         const batch = await queue.take(() => migrator.batchKeys);
         if (batch === undefined) return;
@@ -67,7 +72,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
       }
     };
     const list = async (database: number): Promise<void> => {
-      const client = sources.at(step.source, 'scan').in(database);
+      const client = sources.at(source, 'scan').in(database);
       let cursor = '0';
       do {
         await context.pace?.throttle.giveWay(client, context.signal, ['SCAN']);
@@ -77,7 +82,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         for (const key of Array.isArray(found) ? found : []) {
           if (!Buffer.isBuffer(key)) continue;
           const slot = keySlot(key.latin1Slice());
-          const target = owners.of(slot);
+          const target = router.of(slot);
           if (target === undefined) throw new TribError('unsafe', `Slot ${slot} has no master.`);
           queue.add(target, database, key);
         }

@@ -1,57 +1,67 @@
 /** Connects to the external server from which keys are imported, and lists its databases. */
 
-import { ReplyError, refusal } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
-import type { TlsSettings } from '../../client/tls.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
-import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type DatabaseKeys, type InfoFields, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { surveySentinel } from '../../survey/sentinels.ts';
+import { findServer } from '../../survey/addresses.ts';
+import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
 
-/** Opens connections with the source's own credentials. The caller closes the pool. */
+/** Opens connections with the source's own credentials and proxy. The caller closes the pool. */
 export function poolOfSource(
-  pool: ClientPool,
-  credentials: Credentials | undefined,
-  tls: TlsSettings | false | undefined = pool.options.tls,
+  { options, clock, directory }: ClientPool,
+  { sourceCredentials, sourceTls = options.tls }: Pick<StepContext, 'sourceCredentials' | 'sourceTls'>,
 ): ClientPool {
-  return new ClientPool({ ...pool.options, credentials, tls: tls || undefined }, pool.clock);
+  const own = { credentials: sourceCredentials, tls: sourceTls || undefined, proxy: options.sourceProxy };
+  return new ClientPool({ ...options, ...own }, clock, directory.ofSource);
 }
 
 /**
- * The server to import from: `source` itself, or the master that a Sentinel there names. `name` chooses one of several
- * masters. Throws a TribError.
+ * The server to import from: that at `address`, or the master that a Sentinel there names. `name` chooses one of
+ * several masters. Throws a TribError.
  */
 export async function masterBehind(
   pool: ClientPool,
-  source: Address,
+  address: Address,
   name: string | undefined,
-): Promise<{ readonly address: Address; readonly name?: string }> {
-  const info = await pool.at(source).pipeline([['INFO', 'server']], { repeatable: true });
-  if (isSentinelInfo(parseInfo(String(info[0])))) {
-    const watched = findMasterNamed(await surveySentinel(pool, [source]), name, '--from-master');
-    return { address: watched.master.address, name: watched.name };
+): Promise<{ readonly server: Peer; readonly name?: string }> {
+  const server = await findServer(pool, address).catch(withPasswordHint);
+  if (isSentinelInfo(server.info)) {
+    const group = await surveySentinel(pool, [address]);
+    const watched = findMasterNamed(group, name, '--from-master');
+    return {
+      server: await findListedServer(pool, group, watched.master).catch(withPasswordHint),
+      name: watched.name,
+    };
   }
-  if (name === undefined) return { address: source };
-  throw new TribError('usage', `--from-master needs a Sentinel, and ${formatAddress(source)} is none.`);
+  if (name === undefined) return { server };
+  throw new TribError('usage', `--from-master needs a Sentinel, and ${formatAddress(address)} is none.`);
 }
 
 /** Databases with keys, ascending. Throws a TribError: "usage" if the source is a cluster node, and others. */
-export async function inspectSource(pool: ClientPool, source: Address): Promise<DatabaseKeys[]> {
-  const command = ['INFO'];
-  const [reply] = await pool.at(source).pipeline([command], { repeatable: true });
-  if (reply instanceof ReplyError) {
-    if (reply.code !== 'NOAUTH') throw refusal(source, command, reply);
-    throw new TribError('auth', `${formatAddress(source)} refused INFO: ${reply.message}`, {
-      hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
-    });
-  }
-  const info = parseInfo(String(reply));
+export async function inspectSource(pool: ClientPool, source: Peer): Promise<DatabaseKeys[]> {
+  const info = await askSourceInfo(pool, source);
   if (info.get('cluster_enabled') === '1') {
     throw new TribError('usage', '[ERR] The source node should not be a cluster node.', {
       hint: 'To copy a cluster to another, use trib sync.',
     });
   }
   return infoDatabases(info);
+}
+
+export async function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
+  return parseInfo(
+    String(await pool.at(source).demand(['INFO'], { repeatable: true }).catch(withPasswordHint)),
+  );
+}
+
+function withPasswordHint(error: unknown): never {
+  if (!(error instanceof TribError && error.message.includes(': NOAUTH'))) throw error;
+  throw new TribError('auth', error.message, {
+    hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
+  });
 }

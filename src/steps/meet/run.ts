@@ -3,13 +3,14 @@
  * large one each node meets those 1, 2, 4, ... places before it, and gossip connects the rest.
  */
 
-import { lookup } from 'node:dns/promises';
 import type { Command } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { OtherServer } from '../../client/proof.ts';
+import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { ipsOf } from '../../survey/addresses.ts';
+import { addressForPeers } from '../../survey/peer-address.ts';
 
 const maxNodesInPairs = 16;
 const maxExtraPairs = 500;
@@ -33,14 +34,12 @@ export async function introduce(
   const byNode = new Map<NodeRef, Command[]>();
   for (const [node, other] of pairs) {
     const commands = byNode.get(node) ?? [];
-    commands.push(await meetCommand(other, context.pool.at(other.address)));
+    commands.push(await meetCommand(other, context));
     byNode.set(node, commands);
   }
   await Promise.all(
     [...byNode].map(([node, commands]) =>
-      Promise.all(
-        commands.map((command) => context.pool.at(node.address).demand(command, { repeatable: true })),
-      ),
+      Promise.all(commands.map((command) => context.pool.at(node).demand(command, { repeatable: true }))),
     ),
   );
 }
@@ -56,23 +55,15 @@ export function introduceSome(
   return introduce(pairs.slice(0, maxExtraPairs), context);
 }
 
-async function meetCommand({ address, busPort }: NodeRef, client: NodeClient): Promise<Command> {
-  const ip = await ipOf(client);
-  const usual = busPort === 0 || busPort === address.port + BUS_PORT_OFFSET;
-  return ['CLUSTER', 'MEET', ip, address.port, ...(usual ? [] : [busPort])];
-}
-
-/** CLUSTER MEET accepts only IP addresses. Throws a TribError ("connect") if the name cannot be resolved. */
-async function ipOf(client: NodeClient): Promise<string> {
-  const { host } = client.address;
-  try {
-    return await client.remoteIp();
-  } catch {
-    // The node does not answer at present, but may still be met.
-  }
-  try {
-    return (await lookup(host)).address;
-  } catch (error) {
-    throw new TribError('connect', `Cannot resolve the host name ${host}: ${messageOf(error)}.`);
-  }
+async function meetCommand(node: NodeRef, { pool }: StepContext): Promise<Command> {
+  const { host, port } = await addressForPeers(pool.at(node)).catch(async (error: unknown) => {
+    if (!(error instanceof TribError) || error instanceof OtherServer) throw error;
+    // The node does not answer at present, but may still be met. CLUSTER MEET accepts only IP addresses.
+    const address = pool.directory.detours.get(node.id)?.announced ?? node.address;
+    const [ip] = await ipsOf(pool, address.host);
+    if (ip === undefined) throw error;
+    return { host: ip, port: address.port };
+  });
+  const usual = node.busPort === 0 || node.busPort === port + BUS_PORT_OFFSET;
+  return ['CLUSTER', 'MEET', host, port, ...(usual ? [] : [node.busPort])];
 }

@@ -10,7 +10,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
-import { askNode } from '../../survey/survey.ts';
+import { askNode } from '../../survey/ask-node.ts';
 import { introduceSome } from './run.ts';
 
 /** A missing link between two nodes, and the state of the connection. */
@@ -48,7 +48,7 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
 
 async function missingLinks(nodes: readonly NodeRef[], context: StepContext): Promise<MissingLink[]> {
   const parser = new NodesParser();
-  const views = await Promise.all(nodes.map(({ address }) => askNode(context.pool, address, { parser })));
+  const views = await Promise.all(nodes.map((node) => askNode(context.pool, node, { parser })));
   return views.flatMap((view, index) => missingIn(view, nodes[index] as NodeRef, nodes));
 }
 

@@ -5,6 +5,8 @@
 
 import { ConnectionLost } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { type Peer, peerOfLine } from '../../client/peer.ts';
+import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -77,8 +79,8 @@ export function closeEnds({ source, target, stream }: Ends): void {
 
 /** Throws a TribError ("unsafe") if an end is not a master or a master does not know an end. */
 export async function prepareEnds(step: MoveSlots, context: StepContext): Promise<Prepared> {
-  const [source, target, stream] = [step.source, step.target, step.source].map(({ address }) =>
-    context.pool.separate(address),
+  const [source, target, stream] = [step.source, step.target, step.source].map((node) =>
+    context.pool.separate(node),
   ) as [NodeClient, NodeClient, NodeClient];
   try {
     return await prepare({ step, source, target, stream }, new Set(step.formerIds), context);
@@ -116,7 +118,7 @@ async function prepare(
         await takeUnclaimed(step, target, unclaimed);
         return `${formatAddress(target.address)} did not serve all slots of its former master`;
       }
-      others = otherMasters(step, formers, ofSource).map((address) => context.pool.at(address));
+      others = otherMasters(step, formers, ofSource).map((node) => context.pool.at(node));
       const reasons = await Promise.all(others.map((other) => whyOtherNotReady(step, other)));
       return (
         whyNotReady(step, step.source.address, ofSource) ??
@@ -141,13 +143,13 @@ async function prepare(
     master,
     replicas: views.source
       .filter(({ masterId, flags }) => masterId === master.id && !flags.includes('noaddr'))
-      .map((line) => ({ id: line.id, address: addressOf(line), busPort: line.busPort })),
+      .map((line) => ({
+        id: line.id,
+        address: context.pool.addressOf(peerOfLine(line)),
+        busPort: line.busPort,
+      })),
   }));
   return { ends, stages: stagesOf(step, formers, views), shards };
-}
-
-function addressOf({ ip, hostname, port }: NodeLine): Address {
-  return { host: ip === '' ? hostname : ip, port };
 }
 
 /** Why another master is not ready. One that is down may be about to fail over. */
@@ -155,6 +157,7 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
   try {
     return whyNotReady(step, other.address, await fetchNodes(other));
   } catch (error) {
+    if (error instanceof OtherServer) return error.message.replace(/^A/, 'a').replace(/\.$/, '');
     if (error instanceof ConnectionLost) return `${formatAddress(other.address)} is unreachable`;
     throw error;
   }
@@ -177,7 +180,7 @@ function unclaimedSlots(
 }
 
 /** All other masters, except failing ones that have no slots or were replaced: they redirect no clients. */
-function otherMasters(step: MoveSlots, formers: ReadonlySet<string>, lines: readonly NodeLine[]): Address[] {
+function otherMasters(step: MoveSlots, formers: ReadonlySet<string>, lines: readonly NodeLine[]): Peer[] {
   return lines
     .filter(
       (line) =>
@@ -187,7 +190,7 @@ function otherMasters(step: MoveSlots, formers: ReadonlySet<string>, lines: read
         !line.flags.includes('noaddr') &&
         !(isFailing(line) && (line.slots.length === 0 || formers.has(line.id))),
     )
-    .map(addressOf);
+    .map(peerOfLine);
 }
 
 /** Why the node at `address` is not ready; undefined if it knows both ends as masters. */

@@ -17,7 +17,9 @@
  * Source: cluster.c clusterProcessPacket, clusterUpdateSlotsConfigWith. Since 7.2 the bits are cleared when a slot
  * changes its owner.
  */
+
 import type { NodeClient } from '../../client/node-client.ts';
+import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { type Clock, pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -118,7 +120,7 @@ export async function clearStaleBits(
     ...(own ? setSlots([slot], 'MIGRATING', step.source.id) : []),
   ]);
   // If the third master has a higher epoch, the target must first learn from it that it does not own the slot.
-  const third = pool.at({ host: owner.ip, port: owner.port });
+  const third = pool.at(peerOfLine(owner));
   const senders = ownerHigher && !own ? [third, source] : [source];
   const returned = await untilReturned(clock, async (ask) => {
     if (ask) await Promise.all(senders.map((sender) => requestPacket(sender, step.target.id)));

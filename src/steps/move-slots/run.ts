@@ -71,7 +71,7 @@ async function reportMoved(
 ): Promise<void> {
   if (unreported.size === 0) return;
   const slots = [...unreported];
-  const counts = await countKeys(pool.at(target.address), slots);
+  const counts = await countKeys(pool.at(target), slots);
   for (const [index, slot] of slots.entries()) {
     const ends = { source: source.address, target: target.address };
     emit({ type: 'slot-moved', slot, ...ends, keys: counts[index] ?? 0 });

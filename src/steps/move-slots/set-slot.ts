@@ -181,7 +181,7 @@ export async function untilReplicasKnow(
   await Promise.all(
     replicas.map(async ({ id, ip, port, busPort }) => {
       const address = { host: ip, port };
-      const replica = context.pool.at(address);
+      const replica = context.pool.at({ id, address });
       const knows = async (): Promise<boolean> => {
         const learns = learnsOwner(replica, ends, slots, context, configEpoch);
         const known = await within(context.clock, answerTimeoutMs, learns);

@@ -22,7 +22,7 @@ export async function stopMove(step: MoveSlots, error: TribError, context: StepC
 
 /** Returns the slots that stay open. */
 async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepContext): Promise<number[]> {
-  const [source, target] = [pool.at(step.source.address), pool.at(step.target.address)];
+  const [source, target] = [pool.at(step.source), pool.at(step.target)];
   const [giver, taker, info] = await Promise.all([
     fetchOwnNode(source),
     fetchOwnNode(target),

@@ -12,6 +12,7 @@ import {
 } from '../../cluster/restart-risks.ts';
 import {
   type ClusterNode,
+  homeAddressOf,
   nameOfNode,
   namesOf,
   nodeById,
@@ -120,7 +121,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
   try {
     await Promise.race([
       new Promise((_, reject) => timeout.signal.addEventListener('abort', reject)),
-      restarts.restartNode?.({ id: node.id, ...node.address, runId }, timeout.signal),
+      restarts.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal),
     ]);
   } catch (cause) {
     const hint = `If ${name} is down now, start it; see ${observer.checkCommand}.`;

@@ -8,7 +8,7 @@ import type { Observer } from './observer.ts';
 /** Throws a TribError if the save fails. */
 export async function save(observer: Observer): Promise<void> {
   const { context, name, node, timeoutMs } = observer;
-  const client = context.pool.at(node.address);
+  const client = context.pool.at(node);
   let status: string | undefined;
   const untilIdle = (): Promise<void> =>
     poll(

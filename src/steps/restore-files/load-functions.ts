@@ -18,7 +18,7 @@ export async function loadFunctions(
     found.push({ file: verified.file, functions: await functionsOf(verified.file) });
   }
   const wanted = librariesIn(found);
-  const clients = masters.map(({ address }) => context.pool.at(address));
+  const clients = masters.map((node) => context.pool.at(node));
   const missing = await Promise.all(
     clients.map(async (client) => {
       const present = await librariesOf(client);

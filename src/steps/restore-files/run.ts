@@ -8,7 +8,7 @@ import { escapeBytes } from '../../core/escape.ts';
 import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
-import { SlotOwners } from '../../survey/slot-owners.ts';
+import { openRouter } from '../../survey/key-router.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
@@ -25,11 +25,9 @@ export async function restoreFiles(
   context: StepContext,
 ): Promise<'done' | 'already'> {
   for (const file of files) await refuseChanged(file);
-  const addresses = masters.map(({ address }) => address);
-  const owners = new SlotOwners(context.pool, context.clock, addresses);
-  await owners.refresh();
-  const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, addresses));
-  const writer = new KeyWriter({ owners, payloadVersion, replace: context.moveOptions.replace }, context);
+  const router = await openRouter(context.pool, masters);
+  const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, masters));
+  const writer = new KeyWriter({ router, payloadVersion, replace: context.moveOptions.replace }, context);
   const restoring = new Restoring({ files, allDatabases, payloadVersion }, writer, context);
   const { written, already, expired, differing } = await restoring.run();
   await untilReplicated(context);

@@ -85,7 +85,10 @@ export class Checkpoint {
       (saved) =>
         saved.match === scope.match &&
         saved.onlyDb0 === scope.onlyDb0 &&
-        saved.source.some((name) => source.layout.names.includes(name)) &&
+        // Earlier versions named a single server by its address, so only its stream identifies it.
+        [...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) =>
+          source.layout.names.includes(name),
+        ) &&
         saved.target.some((name) => target.layout.names.includes(name)),
     );
     this.found = own;

@@ -1,10 +1,11 @@
 /** Gives keys on the target the state that they have on the source. One copier serves one round. */
+
 import { type Command, ReplyError } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { BytesError } from '../../core/bytes.ts';
 import { TribError } from '../../core/errors.ts';
 import { UnsupportedType } from '../../protocol/rdb/older-formats.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import { isOutOfMemory, isUnknownCommand } from '../../protocol/text/server-replies.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
@@ -62,7 +63,7 @@ export class Copier {
     const onUnreadable = (entry: Entry, reply: string): void =>
       obstacles.add(entry, `The target cannot read the value, perhaps for want of a module (${reply})`);
     this.#writer = new KeyWriter(
-      { owners: target.data, payloadVersion: target.payloadVersion, replace: true, onUnreadable },
+      { router: target.data.router, payloadVersion: target.payloadVersion, replace: true, onUnreadable },
       { ...context, pool: target.data.pool },
     );
   }
@@ -220,7 +221,7 @@ export class Copier {
     };
     try {
       const copy = await copyInParts(source, name, write);
-      if (copy !== undefined) emit({ type: 'keys-written', target: this.#ownerOf(name), keys: 1 });
+      if (copy !== undefined) emit({ type: 'keys-written', target: this.#ownerOf(name).address, keys: 1 });
       return copy;
     } catch (error) {
       if (!(error instanceof TribError) || error.code !== 'unsafe') throw error;
@@ -263,8 +264,8 @@ export class Copier {
     return left;
   }
 
-  #ownerOf({ key }: KeyName): Address {
-    return this.#parts.target.data.of(keySlot(key)) as Address;
+  #ownerOf({ key }: KeyName): Peer {
+    return this.#parts.target.data.router.of(keySlot(key)) as Peer;
   }
 
   /** For keys of one master and database. */

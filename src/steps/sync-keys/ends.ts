@@ -1,8 +1,10 @@
 /** Connects to the source and the target of a sync or a comparison. */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { Access } from '../../runtime/context.ts';
+import { OnlyBalancer } from '../../survey/addresses.ts';
 import { DataSet } from '../../transfer/live/data-set.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
@@ -23,14 +25,20 @@ export interface SourceAddress {
 
 /** The caller closes it. Throws a TribError. */
 export function openSource({ source, fromMaster }: SourceAddress, access: Access): Promise<DataSet> {
-  const pool = poolOfSource(access.pool, access.sourceCredentials, access.sourceTls);
+  const pool = poolOfSource(access.pool, access);
   return openDataSet(source, access, pool, fromMaster).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
     // The hints of a connection name the flags of the target.
     const hint = cause.hint
       .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
-      .replaceAll(/--(?=(?:pass|user|tls|cacert|cacertdir|cert|key|sni|insecure)\b)/g, '--from-');
-    throw new TribError(cause.code, cause.message, { hint, cause });
+      .replaceAll(/--(?=(?:pass|user|tls|cacert|cacertdir|cert|key|sni|insecure|proxy)\b)/g, '--from-');
+    const lacksProxy =
+      cause.code === 'connect' &&
+      access.pool.options.proxy &&
+      !pool.options.proxy &&
+      !hint.includes('-proxy');
+    const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
+    throw new TribError(cause.code, cause.message, { hint: hint + more, cause });
   });
 }
 
@@ -43,7 +51,11 @@ export async function openDataSet(
 ): Promise<DataSet> {
   const data = await DataSet.open(pool, seeds, masterName);
   try {
-    await patiently(access, seeds[0] as Address, () => data.look());
+    // Waiting cures a failover, but not a missing route.
+    const look = (): Promise<unknown> =>
+      data.look().catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
+    const result = await patiently(access, seeds[0] as Address, look);
+    if (result instanceof OnlyBalancer) throw result;
     return data;
   } catch (error) {
     data.close();

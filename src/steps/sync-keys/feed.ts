@@ -2,11 +2,12 @@
  * Follows the replication stream of one shard, from a replica if one keeps up. Reconnects by itself, also to the
  * successor of its master.
  */
+
 import { ConnectionLost } from '../../client/command.ts';
-import { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { readStream } from '../../client/replication-link.ts';
 import { delay } from '../../core/clock.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { continues, hasBacklog, type Position, positionIn, type Shard } from '../../transfer/live/shard.ts';
@@ -36,7 +37,7 @@ export class Feed {
   /** How far it has read. */
   position: FeedState['copied'];
   /** The node that it reads from at present. */
-  node: Address | undefined;
+  node: Peer | undefined;
   /** The backlog no longer has the position. */
   isLost = false;
   /** Why the last link ended. */
@@ -60,7 +61,7 @@ export class Feed {
   /** Moves to another node if the present one is behind, has left the stream, or is a master that has a replica. */
   review(shard: Shard, isBehind: boolean): void {
     const { node } = this;
-    const isOnMaster = node !== undefined && sameAddress(node, shard.address);
+    const isOnMaster = node !== undefined && node.id === shard.id;
     if (node === undefined) return;
     if (isBehind && !isOnMaster) this.#avoid(node);
     const hasBetter = isOnMaster ? !isBehind && this.#replicasOf(shard).length > 0 : isBehind;
@@ -95,14 +96,14 @@ export class Feed {
     if (node === undefined) return;
     const positions = await this.#keyPositions(shard);
     const { id } = shard.position;
-    const client = new NodeClient(node, pool.options, pool.clock);
+    const client = pool.separate(node);
     // Until it has accepted PSYNC.
     this.#avoid(node);
     await readStream(client, {
       ...{ ...this.position, clock: pool.clock, signal },
       onStart: (continued) => {
-        if (continued !== id) throw new ConnectionLost(`${formatAddress(node)} has failed over.`);
-        this.#avoidedUntilMs.delete(formatAddress(node));
+        if (continued !== id) throw new ConnectionLost(`${formatAddress(node.address)} has failed over.`);
+        this.#avoidedUntilMs.delete(formatAddress(node.address));
         this.position = { ...this.position, id };
         this.node = node;
       },
@@ -116,7 +117,7 @@ export class Feed {
   }
 
   /** Asks only nodes that can continue: any other would fork for a full synchronization. */
-  async #choose(shard: Shard): Promise<Address | undefined> {
+  async #choose(shard: Shard): Promise<Peer | undefined> {
     for (const replica of this.#replicasOf(shard)) {
       const reply = await this.#source.pool
         .at(replica)
@@ -128,7 +129,7 @@ export class Feed {
       if (isInSync && offset >= this.position.offset && this.#isInBacklog(info)) return replica;
       this.#avoid(replica);
     }
-    return this.#isInBacklog(shard.info) ? shard.address : undefined;
+    return this.#isInBacklog(shard.info) ? shard : undefined;
   }
 
   #isInBacklog(info: InfoFields): boolean {
@@ -136,21 +137,23 @@ export class Feed {
     return hasBacklog(info) && continues(info, this.position) && first <= this.position.offset + 1;
   }
 
-  async #keyPositions({ address, info }: Shard): Promise<KeyPositions> {
-    const runId = info.get('run_id');
+  async #keyPositions(shard: Shard): Promise<KeyPositions> {
+    const runId = shard.info.get('run_id');
     if (this.#commands === undefined || this.#commands.runId !== runId) {
-      const [reply] = await this.#source.pool.at(address).pipeline([['COMMAND']]);
+      const [reply] = await this.#source.pool.at(shard).pipeline([['COMMAND']]);
       this.#commands = { runId, positions: keyPositionsIn(reply) };
     }
     return this.#commands.positions;
   }
 
-  #replicasOf({ replicas }: Shard): Address[] {
+  #replicasOf({ replicas }: Shard): Peer[] {
     const nowMs = this.#source.pool.clock.monotonicMs();
-    return replicas.filter((replica) => (this.#avoidedUntilMs.get(formatAddress(replica)) ?? nowMs) <= nowMs);
+    return replicas.filter(
+      (replica) => (this.#avoidedUntilMs.get(formatAddress(replica.address)) ?? nowMs) <= nowMs,
+    );
   }
 
-  #avoid(node: Address): void {
-    this.#avoidedUntilMs.set(formatAddress(node), this.#source.pool.clock.monotonicMs() + avoidMs);
+  #avoid(node: Peer): void {
+    this.#avoidedUntilMs.set(formatAddress(node.address), this.#source.pool.clock.monotonicMs() + avoidMs);
   }
 }

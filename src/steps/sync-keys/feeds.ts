@@ -1,10 +1,12 @@
 /** Keeps a feed on every shard of the source, and finds the slots whose changes no feed has seen. */
+
 import { ConnectionLost } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
 import { pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import {
@@ -52,7 +54,7 @@ export class Feeds {
     const { pool } = this.#source;
     const idle = (await this.#source.look()).filter(({ info }) => !hasBacklog(info));
     if (idle.length > 0) {
-      await Promise.all(idle.map(({ address }) => createBacklog(pool.at(address), pool.clock)));
+      await Promise.all(idle.map((shard) => createBacklog(pool.at(shard), pool.clock)));
       await this.#source.look();
     }
     const startMs = pool.clock.monotonicMs();
@@ -91,7 +93,7 @@ export class Feeds {
   }
 
   /** The node whose stream is followed for a shard. */
-  nodeOf({ position }: Shard): Address | undefined {
+  nodeOf({ position }: Shard): Peer | undefined {
     return this.#feeds.find((feed) => feed.position.id === position.id)?.node;
   }
 

@@ -1,7 +1,9 @@
 /** Compares the function libraries of a source with those of each master of a target, and makes them equal. */
+
 import { ConnectionLost, ReplyError } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isRefusedForNow, isUnavailable } from '../../protocol/text/server-replies.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { librariesOf } from '../copy-functions.ts';
@@ -12,13 +14,13 @@ export type Libraries = ReadonlyMap<string, string>;
 
 export interface LibraryDifference {
   readonly name: string;
-  readonly node: Address;
+  readonly node: Peer;
   readonly kind: 'missing' | 'extra' | 'code';
 }
 
 /** For each shard. Throws a TribError. */
 export function librariesOn({ shards, pool }: DataSet): Promise<Libraries[]> {
-  return Promise.all(shards.map(({ address }) => librariesOf(pool.at(address)))).catch((cause: unknown) => {
+  return Promise.all(shards.map((shard) => librariesOf(pool.at(shard)))).catch((cause: unknown) => {
     if (cause instanceof TribError && isUnavailable(cause.message)) throw new ConnectionLost(cause.message);
     if (!(cause instanceof TribError) || cause.code !== 'auth') throw cause;
     throw new TribError('auth', cause.message, {
@@ -39,7 +41,7 @@ export async function compareLibraries(
 ): Promise<LibraryDifference[]> {
   const { shards } = target;
   const all = await librariesOn(target);
-  return shards.flatMap(({ address: node }, index) => {
+  return shards.flatMap((node, index) => {
     const present = all[index] as Libraries;
     const names = new Set([...(scope.match === undefined ? present.keys() : []), ...wanted.keys()]);
     return [...names]
@@ -73,7 +75,7 @@ export async function copyLibraries(ends: Ends): Promise<string[]> {
     const [reply] = await ends.target.pool.at(node).pipeline([['FUNCTION', ...args]]);
     if (!(reply instanceof ReplyError)) continue;
     const reason = reply.message.replace(/,? with args.*/s, '');
-    const message = `${formatAddress(node)} refused the function library ${name}: ${reason}`;
+    const message = `${formatAddress(node.address)} refused the function library ${name}: ${reason}`;
     if (isRefusedForNow(reply.message)) throw new ConnectionLost(message);
     problems.set(name, message);
   }

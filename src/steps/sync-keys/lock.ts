@@ -2,6 +2,7 @@
 
 import { ConnectionLost } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { changesToLock, changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { messageOf } from '../../core/errors.ts';
@@ -28,16 +29,14 @@ export class SourceLock {
   /** True if every master refuses writes. Throws a TribError. */
   async holds(): Promise<boolean> {
     const shards = await this.#source.look();
-    const all = await Promise.all(shards.map(({ address }) => settingsOf(this.#clientAt(address))));
+    const all = await Promise.all(shards.map((shard) => settingsOf(this.#clientAt(shard))));
     return all.every((settings) => changesToLock(settings).length === 0);
   }
 
   /** Lets writes wait. The servers end this by themselves, so a crash of trib does no harm. Throws a TribError. */
   async pause(forMs: number): Promise<void> {
     const command = ['CLIENT', 'PAUSE', forMs, 'WRITE'];
-    await allEnded(
-      this.#source.shards.map(({ address }) => this.#clientAt(address).demand(command, options)),
-    );
+    await allEnded(this.#source.shards.map((shard) => this.#clientAt(shard).demand(command, options)));
   }
 
   lock(): Promise<NodeFailure[]> {
@@ -73,8 +72,8 @@ export class SourceLock {
     return this.#source.shards.some(({ info }) => versionOf(info).major < 7);
   }
 
-  #clientAt(address: Address): NodeClient {
-    return this.#source.pool.at(address, 'lock');
+  #clientAt(node: Peer): NodeClient {
+    return this.#source.pool.at(node, 'lock');
   }
 
   async #onAll(change: (client: NodeClient) => Promise<unknown>): Promise<NodeFailure[]> {
@@ -86,7 +85,7 @@ export class SourceLock {
           .catch((error: unknown) =>
             error instanceof ConnectionLost ? change(this.#clientAt(node)) : Promise.reject(error),
           )
-          .catch((error: unknown) => failures.push({ node, reason: messageOf(error) })),
+          .catch((error: unknown) => failures.push({ node: node.address, reason: messageOf(error) })),
       ),
     );
     return failures;

@@ -15,8 +15,9 @@ const options = { timeoutMs: 1000 };
 
 /** Leaves out masters that do not tell. */
 export async function countWrites({ shards, pool }: DataSet): Promise<WriteCount[]> {
-  const countOn = async ({ address, info, position, slots }: Shard): Promise<WriteCount[]> => {
-    const client = pool.at(address);
+  const countOn = async (shard: Shard): Promise<WriteCount[]> => {
+    const { info, position, slots } = shard;
+    const client = pool.at(shard);
     const stats = [...parseInfo(String(await client.call(['INFO', 'commandstats'], options)))]
       .map(([field, text]) => ({ name: field.replace('cmdstat_', ''), text }))
       .filter(({ name }) => !ofResharding.includes(name));

@@ -2,9 +2,10 @@
 
 import { setMaxListeners } from 'node:events';
 import { delay, within } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
@@ -28,11 +29,20 @@ const reshardQuietMs = 3000;
 export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' | 'already'> {
   const target = step.masters.map(({ address }) => address);
   return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
+    refuseOtherSource(step, ends);
     const checkpoint = new Checkpoint(step.stateDir, ends);
     const start = await patiently(context, target[0] as Address, () => admit(step, ends, checkpoint.found));
     if (start !== 'complete') return new Sync(step, ends, checkpoint, start === 'continued', context).run();
     context.emit({ type: 'synced', written: 0, deleted: 0, isContinued: true, cutover: { stoppedMs: null } });
     return 'already';
+  });
+}
+
+function refuseOtherSource({ source, sourceNames }: SyncKeys, ends: Ends): void {
+  if (sourceNames?.some((name) => ends.source.layout.names.includes(name)) !== false) return;
+  const message = `${source.map(formatAddress).join(', ')} has restarted since the plan was made, or is another server now.`;
+  throw new TribError('unsafe', message, {
+    hint: 'Nothing was changed. Run the command again for a new plan.',
   });
 }
 

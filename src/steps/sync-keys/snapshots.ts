@@ -3,6 +3,7 @@
  * comes from the node whose stream is followed, so every later write is still ahead in that stream.
  */
 
+import type { Peer } from '../../client/peer.ts';
 import { readSnapshot, type Snapshot } from '../../client/snapshot.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
@@ -11,7 +12,7 @@ import { rdbTypes } from '../../protocol/rdb/objects.ts';
 import { type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
@@ -58,9 +59,9 @@ export async function copySnapshots(wanted: SlotSet, parts: Snapshotting): Promi
   return left;
 }
 
-async function copyShard(shard: Shard, node: Address, slots: SlotSet, parts: Snapshotting): Promise<boolean> {
+async function copyShard(shard: Shard, node: Peer, slots: SlotSet, parts: Snapshotting): Promise<boolean> {
   const { scope, copier, context } = parts;
-  const isReplica = !sameAddress(node, shard.address);
+  const isReplica = node.id !== shard.id;
   for await (const keys of keysOf(node, parts)) {
     if (keys === undefined) return false;
     const entries: RdbKey[] = [];
@@ -80,7 +81,7 @@ async function copyShard(shard: Shard, node: Address, slots: SlotSet, parts: Sna
 /** The fork of a master writes its snapshot only as fast as trib reads it. */
 async function giveWay(
   keys: readonly RdbKey[],
-  node: Address,
+  node: Peer,
   { source, context }: Snapshotting,
 ): Promise<void> {
   const master = source.pool.at(node);
@@ -90,10 +91,7 @@ async function giveWay(
 }
 
 /** Ends with undefined if the snapshot fails. */
-async function* keysOf(
-  node: Address,
-  { source, context }: Snapshotting,
-): AsyncGenerator<RdbKey[] | undefined> {
+async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGenerator<RdbKey[] | undefined> {
   const { clock, signal, emit } = context;
   const scanner = new RdbScanner({ anyVersion: true });
   const client = source.pool.at(node, 'snapshot');
@@ -113,7 +111,7 @@ async function* keysOf(
   } catch (error) {
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
     const reason = messageOf(error).replace(/\.$/, '');
-    const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node)}: ${reason}.`;
+    const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node.address)}: ${reason}.`;
     if (signal?.aborted !== true) emit({ type: 'note', severity: 'note', message });
     yield undefined;
   } finally {

@@ -42,10 +42,9 @@ export class Target {
     const shards = await this.data.look();
     if (idsOf(shards) === this.#masters) return;
     const { pool } = this.data;
-    const addresses = shards.map(({ address }) => address);
-    this.payloadVersion = commonPayloadVersion(await formatsOf(pool, addresses));
+    this.payloadVersion = commonPayloadVersion(await formatsOf(pool, shards));
     const settings = await Promise.all(
-      addresses.map((each) => askSettings(pool.at(each), requestLimitSettings)),
+      shards.map((each) => askSettings(pool.at(each), requestLimitSettings)),
     );
     this.maxPayloadBytes = Math.min(usualMaxBytes, ...settings.map(maxPayloadBytes)) - reserveBytes;
     this.#databases.clear();
@@ -60,7 +59,7 @@ export class Target {
   async confirm(hasWritten: boolean): Promise<void> {
     const shards = hasWritten ? await this.data.look() : this.data.shards;
     if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
-    const guards = shards.flatMap(({ address }) => (hasWritten && this.#context.guards?.of(address)) || []);
+    const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards?.of(shard)) || []);
     await Promise.all(guards.map((guard) => guard.settle(this.#context)));
     for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
     this.#mark(shards, true);
@@ -70,9 +69,7 @@ export class Target {
   async hasDatabase(db: number): Promise<boolean> {
     if (db !== 0 && !this.#databases.has(db)) {
       const { shards, pool } = this.data;
-      const lacking = await Promise.all(
-        shards.map(({ address }) => lackingDatabases(pool.at(address), [db])),
-      );
+      const lacking = await Promise.all(shards.map((shard) => lackingDatabases(pool.at(shard), [db])));
       this.#databases.set(db, lacking.flat().length === 0);
     }
     return this.#databases.get(db) ?? true;

@@ -11,7 +11,7 @@ import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
-import { askPatiently } from '../../survey/survey.ts';
+import { askPatiently } from '../../survey/ask-node.ts';
 import { introduceSome } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */
@@ -66,7 +66,7 @@ async function queryRelevant(
   readonly answers: readonly (readonly NodeView[] | string)[];
 }> {
   const parser = new NodesParser();
-  const asked = nodes.map((node) => ({ node, answer: askPatiently(pool, [node.address], parser) }));
+  const asked = nodes.map((node) => ({ node, answer: askPatiently(pool, [node], parser) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
   const first = await Promise.any(
     asked.map(async ({ answer }) => {

@@ -6,7 +6,7 @@ import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
-import { askPatiently } from '../../survey/survey.ts';
+import { askPatiently } from '../../survey/ask-node.ts';
 
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
   let rounds = 0;
@@ -14,10 +14,7 @@ export async function waitServing({ nodes }: WaitServing, context: StepContext):
     context,
     async () => {
       rounds++;
-      const views = await askPatiently(
-        context.pool,
-        nodes.map(({ address }) => address),
-      );
+      const views = await askPatiently(context.pool, nodes);
       if (typeof views === 'string') return views;
       const refusing = views.find(({ state }) => state === 'fail');
       if (refusing !== undefined) return `${formatAddress(refusing.address)} still refuses clients`;

@@ -5,7 +5,7 @@ import { TribError } from '../../core/errors.ts';
 import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { askNode } from '../../survey/survey.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
 import { type ClusterReport, type RestartOptions, restartOptions, TestNode } from '../node.ts';
 import type { Processes } from './processes.ts';
 
@@ -80,7 +80,11 @@ export class ProcessNode extends TestNode {
   async refresh(): Promise<void> {
     if (!this.isRunning || this.#isPaused) return;
     try {
-      this.#view = await askNode(this.#pool, this, { timeoutMs: reportTimeoutMs });
+      this.#view = await findNodeAt(
+        this.#pool,
+        { host: this.host, port: this.port },
+        { timeoutMs: reportTimeoutMs },
+      );
       this.#answers = true;
     } catch {
       this.#answers = false;

@@ -1,13 +1,14 @@
 /** Finds the serialization formats that the masters of a cluster accept, by version. */
+import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 
 export interface ServerFormat {
-  readonly address: Address;
+  readonly node: Peer;
   /** "127.0.0.1:7000 (Redis 7.0.15)" */
   readonly name: string;
   /** Newest payload version that RESTORE accepts. */
@@ -16,17 +17,17 @@ export interface ServerFormat {
 }
 
 /** Throws a TribError. */
-export async function formatsOf(pool: ClientPool, addresses: readonly Address[]): Promise<ServerFormat[]> {
+export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promise<ServerFormat[]> {
   const formats = await Promise.all(
-    addresses.map(async (address) => {
-      const reply = await pool.at(address).demand(['INFO', 'server'], { repeatable: true });
+    nodes.map(async (node) => {
+      const reply = await pool.at(node).demand(['INFO', 'server'], { repeatable: true });
       const info = parseInfo(String(reply));
-      const payloadVersion = (await readsAllFormats(pool, address, info))
+      const payloadVersion = (await readsAllFormats(pool, node, info))
         ? VALKEY_RDB_VERSION
         : rdbVersionOf(versionOf(info));
       return {
-        address,
-        name: `${formatAddress(address)} (${brandedVersion(info)})`,
+        node,
+        name: `${formatAddress(node.address)} (${brandedVersion(info)})`,
         payloadVersion,
         isBundled: isBundledNode(info),
       };
@@ -43,9 +44,9 @@ function inRedisFamily(format: ServerFormat): ServerFormat {
 }
 
 /** True for a bundled node that supports hash fields with a time to live. Its version is one of an older Redis. */
-async function readsAllFormats(pool: ClientPool, address: Address, info: InfoFields): Promise<boolean> {
+async function readsAllFormats(pool: ClientPool, node: Peer, info: InfoFields): Promise<boolean> {
   if (!isBundledNode(info)) return false;
-  const reply = await pool.at(address).demand(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
+  const reply = await pool.at(node).demand(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
   return Array.isArray(reply) && Array.isArray(reply[0]);
 }
 

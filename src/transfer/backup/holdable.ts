@@ -32,7 +32,7 @@ interface Concerned {
   keys: number;
 }
 
-type Master = Pick<ClusterNode, 'address' | 'slots'>;
+type Master = Pick<ClusterNode, 'id' | 'address' | 'slots'>;
 
 /** Length of a module type ID with its encoding version: 64 bits and a length byte. */
 const MODULE_ID_BYTES = 9;
@@ -63,8 +63,7 @@ export class Holdable {
 
   /** Throws a TribError. */
   static async in(masters: readonly Master[], pool: ClientPool, clock: Clock): Promise<Holdable> {
-    const addresses = masters.map(({ address }) => address);
-    return new Holdable(pool, clock, masters, await formatsOf(pool, addresses));
+    return new Holdable(pool, clock, masters, await formatsOf(pool, masters));
   }
 
   /** Returns a promise only if a node must be queried. This is rare, and there are many keys. */
@@ -150,8 +149,8 @@ export class Holdable {
   }
 
   async #obstacleOfDatabase(db: number): Promise<Obstacle | undefined> {
-    for (const { address, name } of this.#formats) {
-      if ((await lackingDatabases(this.#pool.at(address), [db])).length === 0) continue;
+    for (const { node, name } of this.#formats) {
+      if ((await lackingDatabases(this.#pool.at(node), [db])).length === 0) continue;
       return {
         reason: `${name} does not have database ${db}`,
         hint: 'To restore only database 0, add --only-db0. Otherwise restore to a Valkey 9 cluster with enough databases (cluster-databases).',
@@ -168,12 +167,12 @@ export class Holdable {
   async #obstacleOfModule({ object }: RdbKey): Promise<Obstacle | undefined> {
     const type = readModuleName(new ByteReader(object.body));
     const payload = payloadOf(object);
-    for (const { address, name, payloadVersion } of this.#formats) {
-      const key = keyIn(this.#masters.find((master) => master.address === address));
+    for (const { node, name, payloadVersion } of this.#formats) {
+      const key = keyIn(this.#masters.find((master) => master.id === node.id));
       const command = hasFunctions(payloadVersion)
         ? ['RESTORE', key, 1, payload, 'ABSTTL']
         : ['MODULE', 'LIST'];
-      const [reply = null] = await this.#pool.at(address).pipeline([command], { repeatable: true });
+      const [reply = null] = await this.#pool.at(node).pipeline([command], { repeatable: true });
       const lacks =
         reply instanceof ReplyError
           ? isUnreadablePayload(reply.message)

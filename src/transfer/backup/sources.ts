@@ -77,7 +77,7 @@ async function sourceOf(
 /** Replication offset; undefined if the node does not report it or a replica has lost its master. */
 async function offsetOf(node: ClusterNode, pool: ClientPool, field: string): Promise<number | undefined> {
   try {
-    const [reply] = await pool.at(node.address).pipeline([['INFO', 'replication']], { repeatable: true });
+    const [reply] = await pool.at(node).pipeline([['INFO', 'replication']], { repeatable: true });
     if (reply === undefined || reply instanceof ReplyError) return undefined;
     const info = parseInfo(String(reply));
     const isLinked = (info.get('master_link_status') ?? 'up') === 'up';

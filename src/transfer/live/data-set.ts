@@ -8,18 +8,19 @@ import {
   ReplyError,
 } from '../../client/command.ts';
 import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
-import { type Redirection, redirectionIn } from '../../survey/slot-owners.ts';
+import { KeyRouter } from '../../survey/key-router.ts';
 import { groupByPlace, type KeyName } from '../write/entries.ts';
-import { type Finder, finderFor, type Layout } from './find-shards.ts';
+import { finderFor } from './find-shards.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
-import { type Position, positionIn, type Shard } from './shard.ts';
+import { type Finder, type Layout, type Position, positionIn, type Shard } from './shard.ts';
 
 /** Where and when commands were executed: after `from` and before `to` in the stream of a master. */
 export interface Moment {
@@ -35,7 +36,7 @@ export interface Answer {
 }
 
 interface Request extends KeyRequest {
-  importer: Address | undefined;
+  importer: Peer | undefined;
   answer: Answer | undefined;
 }
 
@@ -46,9 +47,9 @@ const maxRedirections = 10;
 export class DataSet {
   /** Its requests fail at once if a node is gone. */
   readonly pool: ClientPool;
+  readonly router = new KeyRouter(() => this.look());
   readonly #find: Finder;
   #layout!: Layout;
-  #owners: (Address | undefined)[] = [];
   /** For each slot the nodes that may have its keys, and the last look at which these changed. */
   #holders: string[] = [];
   readonly #changedAt = new Uint32Array(SLOT_COUNT);
@@ -73,7 +74,11 @@ export class DataSet {
   /** Opens its own connections, with the settings of `like`. Call `look` next. Throws a TribError. */
   static async open(like: ClientPool, seeds: readonly Address[], masterName?: string): Promise<DataSet> {
     // Reading every key would otherwise erase what a cache knows about their use.
-    const pool = new ClientPool({ ...like.options, patienceMs: 0, noTouch: true }, like.clock);
+    const pool = new ClientPool(
+      { ...like.options, patienceMs: 0, noTouch: true },
+      like.clock,
+      like.directory,
+    );
     try {
       return new DataSet(pool, await finderFor(pool, seeds, masterName));
     } catch (error) {
@@ -113,19 +118,6 @@ export class DataSet {
     return this.#next;
   }
 
-  async refresh(): Promise<void> {
-    await this.look();
-  }
-
-  of(slot: number): Address | undefined {
-    return this.#owners[slot];
-  }
-
-  learn({ slot, address }: Redirection): void {
-    this.#owners[slot] = this.#known(address);
-    this.#signature = '';
-  }
-
   /** `looks`: an earlier value of the field. */
   hasMoved(slot: number, looks: number): boolean {
     return (this.#changedAt[slot] ?? 0) > looks;
@@ -158,12 +150,12 @@ export class DataSet {
     const startMs = this.pool.clock.nowMs();
     this.#layout = await this.#find(this.#layout);
     this.looks++;
-    const { shards } = this.#layout;
+    const { shards, lines, nodes } = this.#layout;
+    const importers = new Map(shards.flatMap(({ id, importing }) => importing.map((slot) => [slot, id])));
+    this.router.update({ masters: shards, lines, reached: nodes, importers });
     const serverMs = (infoNumber((shards[0] as Shard).info, 'server_time_usec') ?? startMs * 1000) / 1000;
     this.clockAheadMs = Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), this.pool.clock.nowMs()));
-    const signature = JSON.stringify(
-      shards.map(({ address, slots, importing }) => [address, slots, importing]),
-    );
+    const signature = JSON.stringify(shards.map(({ id, slots, importing }) => [id, slots, importing]));
     if (signature !== this.#signature) this.#mapSlots(shards);
     this.#signature = signature;
     return shards;
@@ -171,23 +163,12 @@ export class DataSet {
 
   #mapSlots(shards: readonly Shard[]): void {
     const holders = new Array<string>(SLOT_COUNT);
-    this.#owners = new Array(SLOT_COUNT);
-    for (const { address, slots } of shards) {
-      for (const { first, last } of slots) {
-        this.#owners.fill(address, first, last + 1);
-        holders.fill(formatAddress(address), first, last + 1);
-      }
-    }
-    for (const { address, importing } of shards)
-      for (const slot of importing) holders[slot] += ` ${formatAddress(address)}`;
+    for (const { id, slots } of shards)
+      for (const { first, last } of slots) holders.fill(id, first, last + 1);
+    for (const { id, importing } of shards) for (const slot of importing) holders[slot] += ` ${id}`;
     for (let slot = 0; slot < SLOT_COUNT; slot++)
       if (holders[slot] !== this.#holders[slot]) this.#changedAt[slot] = this.looks;
     this.#holders = holders;
-  }
-
-  /** Requests are grouped by the identity of their addresses. */
-  #known(address: Address): Address {
-    return this.#layout.nodes.find((node) => sameAddress(node, address)) ?? address;
   }
 
   async #run(requests: readonly Request[], encode: Encoder, once: boolean): Promise<Answer[]> {
@@ -196,16 +177,17 @@ export class DataSet {
       if (hops > 1) await delay(this.pool.clock, hops);
       const groups = groupByPlace(
         left,
-        ({ key, importer }) => importer ?? (this.of(keySlot(key)) as Address),
+        ({ key, importer }) => importer ?? (this.router.of(keySlot(key)) as Peer),
       );
-      await allEnded(groups.map(([address, group]) => this.#send(address, group, encode, once)));
+      await allEnded(groups.map(([node, group]) => this.#send(node, group, encode, once)));
       left = left.filter(({ answer }) => answer === undefined);
     }
     return requests.map(({ answer }) => answer as Answer);
   }
 
-  async #send(address: Address, requests: readonly Request[], encode: Encoder, once: boolean): Promise<void> {
-    const client = this.pool.at(address);
+  async #send(node: Peer, requests: readonly Request[], encode: Encoder, once: boolean): Promise<void> {
+    const client = this.pool.at(node);
+    const { address } = client;
     await this.beforeBatch(client, namesIn(requests));
     const all = await client
       .in(requests[0]?.db ?? 0)
@@ -224,16 +206,15 @@ export class DataSet {
       const replies = isAsking ? own.filter((_, index) => index % 2 === 1) : own;
       const refused = replies.find(isNotExecuted);
       if (refused === undefined) request.answer = { replies, moment };
-      else this.#redirect(request, address, refused, !once || replies.every(isNotExecuted));
+      else this.#redirect(request, node, refused, !once || replies.every(isNotExecuted));
     }
   }
 
-  #redirect(request: Request, from: Address, { message }: ReplyError, mayRepeat: boolean): void {
-    const redirection = redirectionIn(message, from);
-    if (redirection === undefined || !mayRepeat)
-      throw new ConnectionLost(`${formatAddress(from)} replied: ${message}`);
-    request.importer = redirection.kind === 'ASK' ? this.#known(redirection.address) : undefined;
-    if (redirection.kind === 'MOVED') this.learn(redirection);
+  #redirect(request: Request, from: Peer, { message }: ReplyError, mayRepeat: boolean): void {
+    const redirection = this.router.follow(message, from);
+    if (redirection?.node === undefined || !mayRepeat)
+      throw new ConnectionLost(`${formatAddress(from.address)} replied: ${message}`);
+    request.importer = redirection.kind === 'ASK' ? redirection.node : undefined;
   }
 }
 

@@ -1,13 +1,14 @@
 /** Builds the pipeline for the keys of one master: their commands between two INFO replication. Pure. */
+
 import type { Command, EncodedCommands } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { requestBoundBytes, writeRequest } from '../../protocol/resp/write-request.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import type { KeyName } from '../write/entries.ts';
 
 export interface KeyRequest extends KeyName {
   readonly commands: readonly Command[];
   /** The node that imports the slot, after ASK. */
-  readonly importer: Address | undefined;
+  readonly importer: Peer | undefined;
 }
 
 /** A command without its last argument, which is a key. */

@@ -1,8 +1,10 @@
 /** Describes a master with its slots, and tells whether it has the writes that an earlier master had. Pure. */
+
+import type { Peer } from '../../client/peer.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import type { NodeLine } from '../../protocol/text/nodes.ts';
 
 /** A point in a replication stream. */
 export interface Position {
@@ -12,16 +14,32 @@ export interface Position {
 }
 
 /** A server outside a cluster is one shard with all slots. */
-export interface Shard {
-  readonly address: Address;
+export interface Shard extends Peer {
   /** The sections server, persistence, replication and keyspace. */
   readonly info: InfoFields;
   readonly position: Position;
-  readonly replicas: readonly Address[];
+  readonly replicas: readonly Peer[];
   readonly slots: readonly SlotRange[];
   readonly migrating: readonly number[];
   readonly importing: readonly number[];
 }
+
+export interface Layout {
+  /** The masters that own or import slots. Together they own all slots. */
+  readonly shards: readonly Shard[];
+  /** All masters and replicas. */
+  readonly nodes: readonly Peer[];
+  /**
+   * Layouts that have a name in common belong to the same data set: node IDs in a cluster; outside one, run IDs,
+   * replication IDs, and Sentinels with the name of their master.
+   */
+  readonly names: readonly string[];
+  /** The CLUSTER NODES of the masters. */
+  readonly lines: readonly NodeLine[];
+}
+
+/** Throws a ConnectionLost while a slot has no master that answers. */
+export type Finder = (earlier: Layout | undefined) => Promise<Layout>;
 
 export const allSlots: readonly SlotRange[] = [{ first: 0, last: SLOT_COUNT - 1 }];
 

@@ -3,10 +3,12 @@
  * that trib uses: a node behind NAT announces another one, and with tls-cluster the nodes need the TLS port even if
  * trib uses the plain one. Source: cluster.c migrateGetSocket, clusterGenNodeDescription.
  */
+
 import { type Command, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { addressForPeers } from '../../survey/peer-address.ts';
 
 /** `seen`: the target's line in the source's CLUSTER NODES. Throws a TribError if a node does not answer. */
 export async function targetForSource(
@@ -14,7 +16,7 @@ export async function targetForSource(
   target: NodeClient,
   seen: NodeLine | undefined,
 ): Promise<Address> {
-  const host = seen === undefined || seen.ip === '' ? await target.remoteIp() : seen.ip;
+  const host = seen === undefined || seen.ip === '' ? (await addressForPeers(target)).host : seen.ip;
   const port = seen?.port ?? target.address.port;
   // To TLS clients, nodes report TLS ports.
   if (source.speaksTls || (await settingOf(source, 'tls-cluster')) !== 'yes') return { host, port };

@@ -12,6 +12,7 @@ import {
   ReplyError,
   refusal,
 } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
@@ -27,7 +28,7 @@ import {
 } from '../../protocol/text/server-replies.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
-import { redirectionIn, type SlotOwners } from '../../survey/slot-owners.ts';
+import type { KeyRouter } from '../../survey/key-router.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
 import { Patience } from '../migrate/patience.ts';
 import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries, groupByPlace } from './entries.ts';
@@ -39,12 +40,12 @@ const ttlToleranceMs = 1000;
 
 /** A database on a master. */
 interface Place {
-  readonly address: Address;
+  readonly node: Peer;
   readonly db: number;
 }
 
 export interface Destination extends Encoding {
-  readonly owners: Pick<SlotOwners, 'of' | 'learn' | 'refresh'>;
+  readonly router: KeyRouter;
   /** Receives the keys whose values a master cannot read. Without it, such a key is an error. */
   readonly onUnreadable?: (entry: Entry, reply: string) => void;
 }
@@ -91,14 +92,14 @@ export class KeySender {
         this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });
       await patience.pause();
       // The failed node may no longer be the master.
-      if (round.reason !== '') await this.#destination.owners.refresh().catch(() => {});
+      if (round.reason !== '') await this.#destination.router.refresh().catch(() => {});
     }
   }
 
   async #attempt(entries: readonly Entry[], round: Round): Promise<void> {
-    const { owners } = this.#destination;
-    const sent = groupByPlace(entries, ({ key }) => owners.of(keySlot(key))).map(async ([address, group]) => {
-      if (address !== undefined) return this.#send({ address, db: group[0]?.db ?? 0 }, group, round);
+    const { router } = this.#destination;
+    const sent = groupByPlace(entries, ({ key }) => router.of(keySlot(key))).map(async ([node, group]) => {
+      if (node !== undefined) return this.#send({ node, db: group[0]?.db ?? 0 }, group, round);
       for (const entry of group) round.retry(entry, `slot ${keySlot(entry.key)} has no master`);
     });
     await allEnded(sent);
@@ -124,7 +125,7 @@ export class KeySender {
       else if (reply.code === 'ASK') written += await this.#sendAsking(place, entry, reply, round);
       else this.#judge(place, entry, reply, round);
     }
-    if (written > 0) this.#reportWritten(place.address, written);
+    if (written > 0) this.#reportWritten(place.node.address, written);
     if (busy.length > 0) await this.#compare(place, busy, round);
   }
 
@@ -137,14 +138,17 @@ export class KeySender {
 
   /** Sends the entry to the node that imports the slot. Returns 1 if it was written. */
   async #sendAsking(
-    { address: owner, db }: Place,
+    { node: owner, db }: Place,
     entry: Entry,
     redirected: ReplyError,
     round: Round,
   ): Promise<number> {
-    const address = redirectionIn(redirected.message, owner)?.address;
-    if (address === undefined) throw refusal(owner, [commandOf(entry)], redirected);
-    const target = { address, db };
+    const node = this.#destination.router.follow(redirected.message, owner)?.node;
+    if (node === undefined) {
+      round.retry(entry, redirected.message);
+      return 0;
+    }
+    const target = { node, db };
     const replies = await this.#ask(target, this.#encode([entry], true), round, [entry]);
     const reply = replies?.[1] ?? null;
     if (replies === undefined) round.retry(entry, round.reason);
@@ -156,51 +160,51 @@ export class KeySender {
 
   /** Undefined if the node is unreachable at present. `written`: the entries that the commands write. */
   async #ask(
-    { address, db }: Place,
+    { node, db }: Place,
     commands: readonly Command[] | EncodedCommands,
     round: Round,
     written: readonly Entry[] = [],
   ): Promise<readonly Reply[] | undefined> {
     const { pool, moveOptions, guards, pace } = this.#context;
-    pace?.throttle.noteOwn(pool.at(address), written.length > 0 ? ['UNLINK'] : ['DUMP', 'PTTL']);
-    const guard = written.length > 0 ? guards?.of(address) : undefined;
+    pace?.throttle.noteOwn(pool.at(node), written.length > 0 ? ['UNLINK'] : ['DUMP', 'PTTL']);
+    const guard = written.length > 0 ? guards?.of(node) : undefined;
     try {
       // A repeated RESTORE finds the key of the first one, which is equal.
       const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
       const transmit = (): Promise<Reply[]> =>
         pool
-          .at(address, 'restore')
+          .at(node, 'restore')
           .in(db)
           .pipeline(commands, options)
           .catch(async (error: unknown) => {
-            if (error instanceof ConnectionLost) await this.#refuseOversized(address, written, error.message);
+            if (error instanceof ConnectionLost) await this.#refuseOversized(node, written, error.message);
             throw error;
           });
       const batch = { database: db, keys: written.map(({ key }) => key) };
       const replies = await (guard?.send(batch, this.#context, transmit) ?? transmit());
       const last = replies.at(-1);
       if (last instanceof ReplyError && isBulkTooLong(last.message))
-        await this.#refuseOversized(address, written, last.message);
+        await this.#refuseOversized(node, written, last.message);
       return replies;
     } catch (error) {
       if (!(error instanceof ConnectionLost)) throw error;
       round.reason = error.message;
-      round.node = address;
+      round.node = node.address;
       return undefined;
     }
   }
 
-  #refuseOversized(address: Address, entries: readonly Entry[], failure: string): Promise<void> {
+  #refuseOversized(node: Peer, entries: readonly Entry[], failure: string): Promise<void> {
     const sizes = entries.map((entry) => ({ key: Buffer.from(entry.key, 'latin1'), bytes: bytesOf(entry) }));
-    return refuseOversized(this.#context.pool.at(address), sizes, failure);
+    return refuseOversized(this.#context.pool.at(node), sizes, failure);
   }
 
   /** Queues the key again after a redirection or a temporary error. Throws a TribError for others. */
-  #judge({ address }: Place, entry: Entry, reply: ReplyError, round: Round): void {
-    const moved = redirectionIn(reply.message, address);
+  #judge({ node }: Place, entry: Entry, reply: ReplyError, round: Round): void {
+    const { address } = node;
+    const moved = this.#destination.router.follow(reply.message, node);
     if (moved?.kind === 'MOVED') {
-      this.#destination.owners.learn(moved);
-      round.retry(entry, '');
+      round.retry(entry, moved.node === undefined ? reply.message : '');
       return;
     }
     if (isRefusedForNow(reply.message)) {

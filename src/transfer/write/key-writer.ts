@@ -1,7 +1,7 @@
 /** Collects keys into batches for the masters of their slots, and sends batches to all masters concurrently. */
 
+import type { Peer } from '../../client/peer.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { bytesOf, type Entry } from './entries.ts';
 import { batchBytes, type Destination, KeySender, type KeysWritten } from './key-sender.ts';
@@ -14,7 +14,7 @@ const maxRunningBytes = 16_000_000;
 
 /** Unsent entries for one master, and the batches in progress. */
 interface Lane {
-  readonly owner: Address | undefined;
+  readonly owner: Peer | undefined;
   maxKeys: number;
   waiting: Entry[];
   bytes: number;
@@ -24,16 +24,16 @@ interface Lane {
 /** Two entries for one key may be written in either order, unless `finish` is between them. */
 export class KeyWriter {
   readonly #context: StepContext;
-  readonly #owners: Destination['owners'];
+  readonly #router: Destination['router'];
   readonly #sender: KeySender;
-  readonly #lanes = new Map<Address | undefined, Lane>();
+  readonly #lanes = new Map<Peer | undefined, Lane>();
   /** The masters that have got a batch since the last `drain`. */
-  readonly #served = new Set<Address>();
+  readonly #served = new Set<Peer>();
   #runningBytes = 0;
   #failure: { readonly reason: unknown } | undefined;
 
   constructor(destination: Destination, context: StepContext) {
-    this.#owners = destination.owners;
+    this.#router = destination.router;
     this.#context = context;
     this.#sender = new KeySender(destination, context);
   }
@@ -44,7 +44,7 @@ export class KeyWriter {
 
   /** Queues a value that every master can read. If it returns false, wait for `drain` before the next. */
   add(entry: Entry): boolean {
-    const lane = this.#laneOf(this.#owners.of(keySlot(entry.key)));
+    const lane = this.#laneOf(this.#router.of(keySlot(entry.key)));
     lane.waiting.push(entry);
     lane.bytes += bytesOf(entry);
     if (lane.waiting.length < lane.maxKeys && lane.bytes < batchBytes) return true;
@@ -76,7 +76,7 @@ export class KeyWriter {
     if (this.#failure !== undefined) throw this.#failure.reason;
   }
 
-  #laneOf(owner: Address | undefined): Lane {
+  #laneOf(owner: Peer | undefined): Lane {
     let lane = this.#lanes.get(owner);
     if (lane === undefined) {
       lane = { owner, maxKeys: this.#maxKeysFor(owner), waiting: [], bytes: 0, running: new Set() };
@@ -85,7 +85,7 @@ export class KeyWriter {
     return lane;
   }
 
-  #maxKeysFor(owner: Address | undefined): number {
+  #maxKeysFor(owner: Peer | undefined): number {
     return Math.min(batchKeys, (owner && this.#context.guards?.of(owner).maxBatchKeys) ?? batchKeys);
   }
 

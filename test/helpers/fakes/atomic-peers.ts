@@ -44,7 +44,7 @@ export class AtomicPeers {
   static async start(): Promise<AtomicPeers> {
     const peers = new AtomicPeers();
     for (const end of ['source', 'target'] as const) {
-      peers.#servers.set(end, await scriptedServer((words) => peers.#answer(end, words)));
+      peers.#servers.set(end, await scriptedServer((words) => peers.#answer(end, words), ids[end]));
     }
     return peers;
   }

@@ -78,6 +78,7 @@ export function groupWith(changes: GroupChanges = {}): Group {
   const answers = [masterPort, ...replicas].map((port): [string, Pick<Server, 'view' | 'silence'>] => {
     const isMaster = port === masterPort;
     const view: ServerView = {
+      runId: `run of ${port}`,
       role: isMaster ? 'master' : 'replica',
       master: isMaster ? undefined : { host, port: masterPort },
       linkUp: isMaster ? undefined : true,

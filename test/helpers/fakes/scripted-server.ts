@@ -15,15 +15,21 @@ export interface ScriptedServer {
   stop(): Promise<void>;
 }
 
-export async function scriptedServer(script: Script): Promise<ScriptedServer> {
+/** With `id`, the server passes the proof of each connection by itself, which then is not among its requests. */
+export async function scriptedServer(script: Script, id?: string): Promise<ScriptedServer> {
   const sockets = new Set<Socket>();
   const requests: string[] = [];
   let connections = 0;
   const server = createServer({ noDelay: true }, (socket) => {
     connections++;
     sockets.add(socket);
+    let count = 0;
     const parser = new RedisParser({
       returnReply: (words: string[]) => {
+        if (count++ === 0 && id !== undefined && words.join(' ') === 'INFO server') {
+          socket.write(`+run_id:${id}\r\n`);
+          return;
+        }
         requests.push(words.join(' '));
         const reply = script(words, socket);
         if (reply !== undefined && !socket.destroyed) socket.write(reply, 'latin1');

@@ -59,7 +59,7 @@ describeOn(allEngines, (engine) => {
     live = await startCluster(3, { engine });
     await fill(live);
     pool = new ClientPool(defaultClientOptions, systemClock);
-    const nodes = live.ports.map((port) => ({ host: '127.0.0.1', port }));
+    const nodes = (await live.topology()).nodes;
     const ask = (): Promise<readonly RunningJob[]> => runningJobs(pool as ClientPool, nodes, systemClock);
     expect(await ask()).toEqual([]);
 
@@ -121,7 +121,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
       '+@all',
       'resetchannels',
     );
-    const nodes = live.ports.map((port) => ({ host: '127.0.0.1', port }));
+    const nodes = (await live.topology()).nodes;
     const pace = new Pace(undefined, systemClock);
     pace.change({ paused: true });
     const { events, ended } = startReshard(live, pace, credentials);

@@ -61,7 +61,11 @@ export function notice(kind: keyof typeof signColours, text: string, session: St
 /** Adds the connection flags of this run to a trib command. */
 export function withAccess(command: string, { accessWords }: Pick<Session, 'accessWords'>): string {
   if (accessWords.length === 0 || !command.startsWith('trib ')) return command;
-  return `${command} ${accessWords.join(' ')}`;
+  const words = accessWords.join(' ');
+  // Everything after the address of `call` belongs to the command.
+  return command.startsWith('trib call ')
+    ? `trib call ${words} ${command.slice('trib call '.length)}`
+    : `${command} ${words}`;
 }
 
 /** "0-99, 200, 300-400 and 12 more": shows at most `most` ranges. */

@@ -69,9 +69,10 @@ export class HotSlotReader {
   }
 
   /** Load since the last reading; empty if the master does not answer or has no counters. */
-  async #read({ address, view }: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
+  async #read(node: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
+    const { view } = node;
     if (view === undefined) return [];
-    const counters = await readCounters(this.#pool.at(address), ranges).catch(() => undefined);
+    const counters = await readCounters(this.#pool.at(node), ranges).catch(() => undefined);
     if (counters === undefined || 'why' in counters) return [];
     const atMs = this.#clock.monotonicMs();
     return [...counters].map(([slot, now]) => {

@@ -18,7 +18,7 @@ export async function refresh(
   const views = await Promise.all(
     viewsOf(topology).map(async (view) => {
       if (!ids.has(view.id)) return view;
-      const lines = await fetchNodes(pool.at(view.address)).catch(() => view.lines);
+      const lines = await fetchNodes(pool.at(view)).catch(() => view.lines);
       return { ...view, lines, kind: undefined };
     }),
   );
@@ -41,7 +41,7 @@ export async function askOpenSlots(pool: ClientPool, topology: Topology): Promis
       const source = nodeById(topology, sourceId);
       if (source?.view === undefined) return [];
       const slots = [...open.keys()];
-      const counts = await countKeys(pool.at(source.address), slots).catch(() => []);
+      const counts = await countKeys(pool.at(source), slots).catch(() => []);
       return slots.flatMap((slot, index) => {
         const keys = counts[index];
         return keys === undefined ? [] : [{ slot, sourceId, targetId: open.get(slot) ?? '', keys }];
@@ -73,7 +73,7 @@ export class MigrationReader {
     const reported = await Promise.all(
       mastersOf(topology).map(async ({ view }) => {
         if (view === undefined) return [];
-        const client = this.#pool.at(view.address);
+        const client = this.#pool.at(view);
         const found = await askMigrations(client, versionFrom(view), this.#countOnce).catch(() => []);
         return found ?? [];
       }),

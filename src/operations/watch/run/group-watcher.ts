@@ -109,7 +109,7 @@ export class GroupWatcher {
   async #askServer(server: Server, withSize: boolean): Promise<void> {
     const id = nameOf(server);
     const version = server.view === undefined ? undefined : versionFrom(server.view);
-    const client = this.#pool.at(server.address);
+    const client = this.#pool.at(server);
     const { pulse, size } = await askNode(client, this.#clock, answerMs, { version, withSize });
     const before = this.#pulses.get(id);
     const isSame = isPulse(before) ? isPulse(pulse) && pulse.role === before.role : !isPulse(pulse);

@@ -13,7 +13,8 @@ import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { type RunningJob, runningJobs } from '../../../runtime/jobs/running-jobs.ts';
 import { openPool } from '../../../runtime/open-pool.ts';
 import type { SeededOptions } from '../../../runtime/options.ts';
-import { IsSentinel, survey } from '../../../survey/survey.ts';
+import { IsSentinel } from '../../../survey/ask-node.ts';
+import { survey } from '../../../survey/survey.ts';
 import { HotSlotReader } from './ask-hot-slots.ts';
 import { askOpenSlots, MigrationReader, refresh } from './ask-moves.ts';
 import { askNode } from './ask-node.ts';
@@ -116,6 +117,7 @@ class Watcher {
   async survey(): Promise<void> {
     this.#surveyedMs = this.#clock.monotonicMs();
     const topology = await survey(this.#pool, this.#knownSeeds(), {
+      anyCluster: true,
       settings: true,
       reportDenied: true,
       timeoutMs: answerMs,
@@ -197,7 +199,7 @@ class Watcher {
 
   async #askNode({ id, address, view }: ClusterNode, withSize: boolean): Promise<void> {
     const version = view === undefined ? undefined : versionFrom(view);
-    const client = this.#pool.at(address);
+    const client = this.#pool.at({ id, address });
     const { pulse, size } = await askNode(client, this.#clock, answerMs, { version, withSize });
     const before = this.#pulses.get(id);
     const isSame = isPulse(before) ? isPulse(pulse) && pulse.role === before.role : !isPulse(pulse);
@@ -217,11 +219,7 @@ class Watcher {
   async #askJobs(topology: Topology): Promise<void> {
     const masters = mastersOf(topology).filter(({ id }) => isPulse(this.#pulses.get(id)));
     const before = this.#jobs;
-    this.#jobs = await runningJobs(
-      this.#pool,
-      masters.map(({ address }) => address),
-      this.#clock,
-    );
+    this.#jobs = await runningJobs(this.#pool, masters, this.#clock);
     if (before.length > this.#jobs.length) this.#surveySoon();
   }
 

@@ -1,0 +1,107 @@
+/** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
+import { connect, type Socket } from 'node:net';
+import type { Clock } from '../core/clock.ts';
+import { messageOf, type TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { ConnectionLost } from './command.ts';
+import { openTunnel, type SocksProxy } from './proxy.ts';
+import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
+
+export interface DialOptions {
+  /** Undefined: connect without TLS. */
+  readonly tls: TlsSettings | undefined;
+  readonly proxy?: SocksProxy | undefined;
+  readonly connectTimeoutMs: number;
+}
+
+/**
+ * Throws a ConnectionLost if the node does not accept the connection in time, or, with TLS, a TribError ("auth") if
+ * one side rejects the certificate of the other.
+ */
+export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
+  const { tls, proxy, connectTimeoutMs: timeoutMs } = options;
+  if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls);
+  const tunnel = await openSocket(proxy, clock, timeoutMs).catch((error: unknown) => {
+    // Without its cause, since it says nothing about the node.
+    throw new ConnectionLost(messageOf(error).replace('connect to', 'connect to the proxy'), {
+      hint: 'Is the proxy running? ssh -D PORT offers one.',
+    });
+  });
+  await openTunnel(tunnel, proxy, address, timeoutMs);
+  return tls === undefined ? tunnel : openSocket(address, clock, timeoutMs, tls, tunnel);
+}
+
+function openSocket(
+  address: Address,
+  clock: Clock,
+  timeoutMs: number,
+  tls?: TlsSettings,
+  tunnel?: Socket,
+): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    const { host, port } = address;
+    const socket =
+      tls === undefined
+        ? connect({ host, port, noDelay: true, keepAlive: true })
+        : openTlsSocket(address, tls, tunnel);
+    const fail = (error: TribError): void => {
+      timer.cancel();
+      socket.destroy();
+      reject(error);
+    };
+    const timer = clock.after(timeoutMs, () => fail(connectTimeout(address, timeoutMs, socket.connecting)));
+    const onError = (error: Error): void =>
+      fail(tlsFailure(address, error) ?? unreachable(address, reasonOf(error), unreachableHint, error));
+    // A node that rejects a handshake may close the socket without an error.
+    const onClose = (): void => fail(unreachable(address, 'it closed the connection', plainPortHint));
+    socket.once('error', onError);
+    if (tls !== undefined) socket.once('close', onClose);
+    socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
+      timer.cancel();
+      socket.off('error', onError);
+      socket.off('close', onClose);
+      resolve(socket);
+    });
+  });
+}
+
+const unreachableHint = 'Is the node running, and is this its client port?';
+
+function unreachable(
+  address: Address,
+  reason: string,
+  hint = unreachableHint,
+  cause?: Error,
+): ConnectionLost {
+  return new ConnectionLost(`Cannot connect to ${formatAddress(address)}: ${reason}.`, { hint, cause });
+}
+
+/** Whether no process listens at the address. */
+export function isRefused({ cause }: TribError): boolean {
+  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED';
+}
+
+/** The connection or its TLS handshake timed out. `connecting`: there is no TCP connection yet. */
+function connectTimeout(address: Address, timeoutMs: number, connecting: boolean): ConnectionLost {
+  if (connecting) return unreachable(address, `no answer within ${timeoutMs} ms`);
+  return unreachable(address, `no word of TLS within ${timeoutMs} ms`, plainPortHint);
+}
+
+/** Describes why a connection failed. */
+function reasonOf(error: Error): string {
+  // A name with several addresses fails with one error per address.
+  const [first] = error instanceof AggregateError ? error.errors : [error];
+  const code = first instanceof Error && 'code' in first ? String(first.code) : '';
+  switch (code) {
+    case 'ECONNREFUSED':
+      return 'connection refused';
+    case 'ENOTFOUND':
+    case 'EAI_AGAIN':
+      return 'unknown host name';
+    case 'EHOSTUNREACH':
+    case 'ENETUNREACH':
+      return 'no route to the host';
+    default:
+      return messageOf(first);
+  }
+}

@@ -1,0 +1,54 @@
+/** Opens tunnels through a SOCKS5 proxy, such as `ssh -D`. The proxy resolves host names. */
+import type { Socket } from 'node:net';
+import { messageOf, TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { ConnectionLost } from './command.ts';
+
+export interface SocksProxy extends Address {
+  readonly username?: string | undefined;
+  readonly password?: string | undefined;
+}
+
+/** Asks the proxy at the other end of `socket` to connect it to `address`. Throws a TribError. */
+export async function openTunnel(
+  socket: Socket,
+  proxy: SocksProxy,
+  address: Address,
+  timeoutMs: number,
+): Promise<void> {
+  const { host, port, username, password } = proxy;
+  // Until the library listens.
+  socket.on('error', () => {});
+  const { SocksClient } = await import('socks');
+  try {
+    await SocksClient.createConnection({
+      proxy: { host, port, type: 5, ...(username && { userId: username, password: password ?? '' }) },
+      command: 'connect',
+      destination: { host: address.host, port: address.port },
+      existing_socket: socket,
+      timeout: timeoutMs,
+    });
+  } catch (error) {
+    socket.destroy();
+    // The library's error is no cause: it holds the password.
+    throw failure(messageOf(error), formatAddress(proxy), formatAddress(address), timeoutMs);
+  }
+}
+
+function failure(message: string, proxy: string, node: string, timeoutMs: number): TribError {
+  if (/authentication/i.test(message))
+    return new TribError('auth', `The proxy ${proxy} refused the login.`, {
+      hint: 'Write it as socks5://USER:PASSWORD@HOST:PORT.',
+    });
+  if (/invalid/i.test(message)) return new TribError('failed', `${proxy} is not a SOCKS5 proxy.`);
+  // ssh gives no reason: it closes the connection.
+  const reason = /timed out/.test(message)
+    ? `no answer within ${timeoutMs} ms`
+    : (/ - (\w+)$/
+        .exec(message)?.[1]
+        ?.replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
+        .toLowerCase() ?? 'the proxy closed the connection');
+  return new ConnectionLost(`Cannot connect to ${node} through the proxy ${proxy}: ${reason}.`, {
+    hint: 'Is the node running, and does the proxy reach it at this address?',
+  });
+}

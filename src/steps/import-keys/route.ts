@@ -1,0 +1,62 @@
+/**
+ * The source of an import sends its keys to the addresses that the masters announce. If a tunnel separates trib from
+ * either side, these may lead from the source to other servers.
+ */
+import type { Peer } from '../../client/peer.ts';
+import { ClientPool } from '../../client/pool.ts';
+import { OtherServer } from '../../client/proof.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress, isLoopback, sameAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
+import type { KeyRouter } from '../../survey/key-router.ts';
+import { askSourceInfo } from './source.ts';
+
+/** An announced address often leads nowhere from this host. */
+const strangerTimeoutMs = 1000;
+
+export interface Route {
+  readonly source: Peer;
+  readonly sources: ClientPool;
+  readonly masters: readonly Peer[];
+  readonly router: KeyRouter;
+  readonly pool: ClientPool;
+}
+
+/**
+ * True if the source may see another network than trib, so that the route must be tried with a copy of a key. Throws a
+ * TribError ("unsafe") if trib itself can tell that it is wrong.
+ */
+export async function isInDoubt({ source, sources, masters, router, pool }: Route): Promise<boolean> {
+  const { proxy } = sources.options;
+  const [ours, theirs] = [pool.options.proxy, proxy].map((each) => each && formatAddress(each));
+  const announced = masters.map((master) => ({
+    id: master.id,
+    address: router.announced(master) ?? master.address,
+  }));
+  const port = infoNumber(await askSourceInfo(sources, source), 'tcp_port') ?? source.address.port;
+  if (port !== source.address.port) return true;
+  const unproven = announced.filter(
+    (master) => ours !== theirs || !sameAddress(master.address, pool.addressOf(master)),
+  );
+  const own = new ClientPool({ ...pool.options, proxy, connectTimeoutMs: strangerTimeoutMs }, pool.clock);
+  const answers = unproven.map((master) =>
+    own
+      .at(master)
+      .connect(strangerTimeoutMs)
+      .catch((error: unknown) => error),
+  );
+  const other = (await Promise.all(answers)).find((answer) => answer instanceof OtherServer);
+  own.close();
+  if (other !== undefined) throw wrongRoute(other.message, 'No key was sent.');
+  // A forwarded port may have the number of the original.
+  return (
+    unproven.length > 0 ||
+    isLoopback(source.address.host) !== announced.some(({ address }) => isLoopback(address.host))
+  );
+}
+
+export function wrongRoute(evidence: string, consequence: string): TribError {
+  return new TribError('unsafe', `The source would send its keys to the wrong server. ${evidence}`, {
+    hint: `${consequence} Use trib sync --once, which carries the keys through its own connections.`,
+  });
+}

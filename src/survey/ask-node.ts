@@ -1,0 +1,179 @@
+/** Queries the view and the state of one node. Only reads. */
+import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { Peer } from '../client/peer.ts';
+import type { ClientPool } from '../client/pool.ts';
+import type { NodeView, Replication } from '../cluster/topology.ts';
+import { messageOf, TribError } from '../core/errors.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { NodesParser } from '../protocol/text/many-nodes.ts';
+import {
+  isBundledNode,
+  isClusterDisabledError,
+  isSentinelInfo,
+  isUnavailable,
+  type ServerVersion,
+  versionOf,
+  versionText,
+} from '../protocol/text/server-replies.ts';
+import { noteAddress } from './addresses.ts';
+import { ownLineOf } from './cluster-nodes.ts';
+import { migrationQuestions, readMigrations } from './migrations.ts';
+import { loadedPercentIn, NodeRefuses, notClustered, refusalIn } from './outage.ts';
+import { settingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
+
+export interface AskOptions {
+  /** Also query the settings that should be the same on all nodes. */
+  readonly settings?: boolean;
+  /** Reply timeout of a node; by default that of the pool. */
+  readonly timeoutMs?: number;
+  /** The caller needs neither the state nor the epoch, so the user may lack CLUSTER INFO. */
+  readonly onlyMembers?: boolean;
+  /** Server version that determines how migrations are listed. */
+  readonly migrationsOf?: ServerVersion | undefined;
+  /** Shared by all nodes of a survey. */
+  readonly parser?: NodesParser;
+}
+
+/** The address is that of a Sentinel. */
+export class IsSentinel extends TribError {
+  constructor(address: Address) {
+    super('failed', `${formatAddress(address)} is a Sentinel, not a node of a cluster.`, {
+      hint: 'With a Sentinel, use check, nodes, watch, wait, failover or call.',
+    });
+  }
+}
+
+const questions: readonly Command[] = [
+  ['CLUSTER', 'NODES'],
+  ['CLUSTER', 'INFO'],
+  ['INFO', 'server'],
+  ['INFO', 'replication'],
+  ['INFO', 'keyspace'],
+  ['INFO', 'persistence'],
+];
+
+/** The default sections of INFO include those above. */
+const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['INFO']];
+
+/**
+ * The views of all nodes in order, or the reason for a temporary failure: a node loads its data, or its connection
+ * broke. Throws a TribError for permanent errors.
+ */
+export async function askPatiently(
+  pool: ClientPool,
+  nodes: readonly Peer[],
+  parser = new NodesParser(),
+): Promise<readonly NodeView[] | string> {
+  try {
+    return await Promise.all(nodes.map((node) => askNode(pool, node, { parser })));
+  } catch (error) {
+    const isTemporary = error instanceof ConnectionLost || isUnavailable(messageOf(error));
+    if (!isTemporary) throw error;
+    return messageOf(error).replace(/\.$/, '');
+  }
+}
+
+/** Throws a TribError. */
+export function askNode(pool: ClientPool, node: Peer, options: AskOptions = {}): Promise<NodeView> {
+  return askView(pool.at(node), options);
+}
+
+/** Like `askNode`, for whichever node answers at the address. Throws a SharedAddress if that is not always the same. */
+export async function findNodeAt(
+  pool: ClientPool,
+  { host, port }: Address,
+  options: AskOptions = {},
+): Promise<NodeView> {
+  // Drop other fields of the address: as typed, it may contain a password.
+  const view = await askView(pool.whoeverIsAt({ host, port }), options);
+  await noteAddress(pool, view);
+  return view;
+}
+
+async function askView(
+  client: NodeClient,
+  { settings = false, timeoutMs, onlyMembers, migrationsOf, parser = new NodesParser() }: AskOptions,
+): Promise<NodeView> {
+  const { address } = client;
+  const forMigrations = migrationQuestions(migrationsOf);
+  const basics = settings ? questionsWithSettings : questions;
+  const asked = [...basics, ...forMigrations, ...(settings ? [...settingsQuestions, usersQuestion] : [])];
+  const bound = timeoutMs === undefined ? {} : { timeoutMs };
+  const answers = await client.pipeline(asked, { repeatable: true, ...bound });
+  const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
+  client.noteRunId(info.get('run_id'));
+  if (answers[0] instanceof ReplyError) {
+    if (isSentinelInfo(info)) throw new IsSentinel(address);
+    if (isClusterDisabledError(answers[0].message)) throw await notClustered(client);
+  }
+  const [nodes = noBytes, cluster] = basics.map((command, index) =>
+    onlyMembers && index === 1 ? noBytes : bytesOf(address, command, answers[index], info),
+  );
+  const { lines, kind } = parser.parse(nodes);
+  const own = ownLineOf(lines);
+  if (own === undefined) {
+    throw new TribError('failed', `${formatAddress(address)} does not list itself in CLUSTER NODES.`);
+  }
+  const clusterInfo = parseInfo(String(cluster));
+  const linkStatus = info.get('master_link_status');
+  return {
+    id: own.id,
+    address,
+    lines,
+    kind,
+    state: clusterInfo.get('cluster_state') === 'ok' ? 'ok' : 'fail',
+    currentEpoch: infoNumber(clusterInfo, 'cluster_current_epoch') ?? 0,
+    keyCount: infoKeyCount(info),
+    loadedPercent: loadedPercentIn(info),
+    uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
+    masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
+    replication: replicationIn(info),
+    version: versionText(info),
+    brand: versionOf(info).brand,
+    runId: info.get('run_id'),
+    ...(isBundledNode(info) && { isBundled: true as const }),
+    zone: info.get('availability_zone') ?? '',
+    settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length, -1)) : undefined,
+    users: settings ? usersOf(answers.at(-1)) : undefined,
+    info: settings ? info : undefined,
+    migrations:
+      forMigrations.length === 0 || migrationsOf === undefined
+        ? undefined
+        : await readMigrations(client, migrationsOf, answers[basics.length]),
+  };
+}
+
+function replicationIn(info: InfoFields): Replication {
+  const [host, port] = [info.get('master_host'), infoNumber(info, 'master_port')];
+  const formerId = info.get('master_replid2');
+  // The first byte that is not part of the former history, or -1.
+  const fork = infoNumber(info, 'second_repl_offset') ?? -1;
+  return {
+    offset: infoNumber(info, info.has('master_link_status') ? 'slave_repl_offset' : 'master_repl_offset'),
+    syncing: info.get('master_sync_in_progress') === '1',
+    silentSeconds: infoNumber(info, 'master_last_io_seconds_ago'),
+    id: info.get('master_replid'),
+    former: formerId === undefined || fork < 0 ? undefined : { id: formerId, offset: fork - 1 },
+    source: host === undefined || port === undefined ? undefined : { host, port },
+    downSeconds: linkDownSeconds(info),
+  };
+}
+
+/** For a link that was never up, servers before 6.2 count from 1970. */
+function linkDownSeconds(info: InfoFields): number | undefined {
+  const seconds = infoNumber(info, 'master_link_down_since_seconds');
+  return seconds !== undefined && seconds > 1e9 ? -1 : seconds;
+}
+
+const noBytes = Buffer.alloc(0);
+
+function bytesOf(address: Address, command: Command, reply: Reply | undefined, info: InfoFields): Buffer {
+  if (!(reply instanceof ReplyError)) return Buffer.isBuffer(reply) ? reply : noBytes;
+  const error = refusal(address, command, reply);
+  const state = refusalIn(reply.message);
+  if (state === undefined) throw error;
+  const hint = 'The node is running. Try again later, or name another node of the cluster.';
+  throw new NodeRefuses(state, error.message, { hint, loadedPercent: loadedPercentIn(info) });
+}

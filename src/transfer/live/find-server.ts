@@ -1,0 +1,175 @@
+/**
+ * Finds the present master of a data set outside a cluster. Servers belong together if they share a replication
+ * history; their addresses prove nothing.
+ */
+import { ConnectionLost } from '../../client/command.ts';
+import { type Peer, replicaAt } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { describeServer, OtherServer } from '../../client/proof.ts';
+import type { TribError } from '../../core/errors.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
+import { findMasterNamed } from '../../sentinel/find.ts';
+import { type FoundServer, findServer } from '../../survey/addresses.ts';
+import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
+import { notTogether } from '../../survey/survey.ts';
+import { askMaster, asTemporary, lookOptions, type View } from './ask-master.ts';
+import { allSlots, type Finder, type Layout, positionIn } from './shard.ts';
+
+const maxReplicaChain = 8;
+
+/** Without Sentinels nobody has the authority to name another master, so only the given servers count. */
+export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finder {
+  let given: readonly FoundServer[] = [];
+  let seenMs = 0;
+  const refused = new Set<string>();
+  const findAnew = async (earlier: Layout | undefined): Promise<View> => {
+    const answers = await Promise.allSettled(seeds.map((seed) => findServer(pool, seed, lookOptions)));
+    const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+    const failure: unknown = answers.find((answer) => answer.status === 'rejected')?.reason;
+    const sinceMs = pool.clock.monotonicMs() - seenMs;
+    const isOwn = (server: FoundServer): boolean => {
+      if (earlier === undefined || sharesName(earlier, server)) return true;
+      // The uptime is not exact, so the verdict could change.
+      if (!isRestartOf(earlier, server, sinceMs)) refused.add(server.id);
+      return !refused.has(server.id);
+    };
+    // A known replica may have followed its master into a new history.
+    const own = found.filter((server) => isOwn(server) || given.some(({ id }) => id === server.id));
+    const [first] = own;
+    if (first === undefined) return asTemporary(found[0] === undefined ? failure : otherDataSet(found[0]));
+    const master = await masterOf(pool, first, own);
+    if (!isOwn(master)) throw otherDataSet(master);
+    given = own.filter(({ id, info }) => id === master.id || sharesHistory(info, master.info));
+    const other = found.find((server) => !given.includes(server));
+    if (earlier === undefined && other !== undefined) throw notTogether(first.address, other.address);
+    return master;
+  };
+  return async (earlier) => {
+    const [known] = earlier?.shards ?? [];
+    const still = known && (await askMaster(pool, known, false).catch(() => undefined));
+    // A replica that leads the list decides: it may be promoted, or follow another master.
+    const isSettled = still?.info.get('role') === 'master' && given[0]?.id === still.id;
+    const master = isSettled ? still : await findAnew(earlier);
+    seenMs = pool.clock.monotonicMs();
+    return layoutOf(
+      master,
+      given.filter(({ info }) => info.get('role') !== 'master'),
+      [],
+    );
+  };
+}
+
+export function sentinelFinder(
+  pool: ClientPool,
+  seeds: readonly Address[],
+  name: string | undefined,
+): Finder {
+  let sentinels = seeds;
+  return async (earlier) => {
+    const group = await surveySentinel(pool, sentinels);
+    const watched = findMasterNamed(group, name, '--from-master');
+    const names = group.sentinels.flatMap(({ id }) => (id === '' ? [] : `${id} ${watched.name}`));
+    const server = await findListedServer(pool, group, watched.master, lookOptions).catch(asTemporary);
+    const master = await askMaster(pool, server, false);
+    if (master.info.get('role') !== 'master')
+      throw new ConnectionLost(`${formatAddress(master.address)} is no longer a master.`);
+    // Sentinels list a replication link of trib as a replica with port 0.
+    const replicas = watched.replicas
+      .filter(({ address }) => address.port !== 0)
+      .map(({ address }) => replicaAt(address, historyOf(master.info)));
+    const layout = layoutOf(master, replicas, names);
+    if (earlier !== undefined && !layout.names.some((each) => earlier.names.includes(each)))
+      throw otherDataSet(master);
+    sentinels = group.sentinels.map(({ address }) => address);
+    return layout;
+  };
+}
+
+/** The replication IDs of a server: its present one, and the one that it continues. */
+function historyOf(info: InfoFields): string[] {
+  return ['master_replid', 'master_replid2'].flatMap((field) => {
+    const id = info.get(field) ?? '';
+    return /[^0]/.test(id) ? [id] : [];
+  });
+}
+
+function sharesHistory(one: InfoFields, other: InfoFields): boolean {
+  return historyOf(one).some((id) => historyOf(other).includes(id));
+}
+
+function sharesName({ names }: Layout, { id, info }: FoundServer): boolean {
+  return [id, ...historyOf(info)].some((name) => names.includes(name));
+}
+
+/** A master loses its history in most restarts. `sinceMs`: how long ago it last answered. */
+function isRestartOf({ shards: [master] }: Layout, { address, info }: FoundServer, sinceMs: number): boolean {
+  if (master === undefined || !sameAddress(master.address, address)) return false;
+  // The uptime is the difference of two whole seconds.
+  const hasStarted = ((infoNumber(info, 'uptime_in_seconds') ?? 0) - 1) * 1000 <= sinceMs;
+  const isAlike = ['tcp_port', 'config_file'].every((field) => info.get(field) === master.info.get(field));
+  // Servers before 7.0 do not tell what they have loaded. A sync stops by itself if most keys are gone.
+  const hasLoaded =
+    info.get('loading') === '1' ||
+    info.get('aof_enabled') === '1' ||
+    info.get('rdb_last_load_keys_loaded') !== '0';
+  return hasStarted && isAlike && (hasLoaded || infoKeyCount(info) * 2 <= infoKeyCount(master.info));
+}
+
+function otherDataSet({ address, info }: FoundServer): TribError {
+  return new OtherServer(address, describeServer(info), 'one with the data that trib has read so far');
+}
+
+/** Follows a replica to its master, which is among the `given` servers or at the address that the replica uses. */
+async function masterOf(pool: ClientPool, start: FoundServer, given: readonly FoundServer[]): Promise<View> {
+  let view = await askMaster(pool, start, false);
+  for (let hops = 0; view.info.get('role') !== 'master'; hops++) {
+    const { info } = view;
+    if (hops === maxReplicaChain) throw new ConnectionLost(`${formatAddress(start.address)} has no master.`);
+    const address = { host: info.get('master_host') ?? '', port: infoNumber(info, 'master_port') ?? 0 };
+    const master =
+      given.find((other) => other.info.get('role') === 'master' && sharesHistory(other.info, info)) ??
+      (await findServer(pool, address, lookOptions).catch(asTemporary).catch(aboutMasterOf(view.address)));
+    if (master.id === view.id || !sharesHistory(master.info, info))
+      throw new OtherServer(
+        address,
+        describeServer(master.info),
+        `the master whose data ${formatAddress(view.address)} has`,
+      );
+    view = await askMaster(pool, master, false);
+  }
+  return view;
+}
+
+function aboutMasterOf(replica: Address): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof ConnectionLost)) throw error;
+    throw new ConnectionLost(
+      `${formatAddress(replica)} is a replica, and trib needs its master. ${error.message}`,
+      {
+        hint: 'If the master runs, add --proxy, or list a forwarded port for it too.',
+      },
+    );
+  };
+}
+
+/** `others`: replicas that the master may not list, or lists under another address. */
+function layoutOf(
+  { id, address, info }: View,
+  others: readonly Peer[],
+  otherNames: readonly string[],
+): Layout {
+  const history = historyOf(info);
+  const replicas = [...info].flatMap(([field, value]) => {
+    const [, host, port] = (/^slave\d+$/.test(field) && /^ip=([^,]+),port=([1-9]\d*)/.exec(value)) || [];
+    return host === undefined ? [] : [replicaAt({ host, port: Number(port) }, history)];
+  });
+  const further = others.filter((other) => !replicas.some((one) => sameAddress(one.address, other.address)));
+  const slots = { slots: allSlots, migrating: [], importing: [] };
+  return {
+    shards: [{ id, address, info, position: positionIn(info), replicas, ...slots }],
+    nodes: [{ id, address }, ...replicas, ...further],
+    names: [id, ...history, ...otherNames].filter((name) => name !== ''),
+    lines: [],
+  };
+}
