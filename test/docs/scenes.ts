@@ -43,6 +43,12 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     'trib restart 10.0.0.1:6379 --exec ./upgrade-node.sh --restart-timeout 20m',
     needsMachines,
   ],
+  ['docs/networks.md', 'ssh -f -N -D 1080 bastion', 'needs another machine'],
+  [
+    'docs/networks.md',
+    'trib check redis-0.internal:6379 --proxy socks5://127.0.0.1:1080',
+    'needs that machine; test/e2e/networks runs it through a proxy of its own',
+  ],
   ['docs/administration.md', awayFrom, needsHosts],
   ['docs/commands.md', awayFrom, needsHosts],
   ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.test.ts runs its command'],
