@@ -7,13 +7,25 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasSynced } from './copies.ts';
 import { isFailing, isSettled } from './merge.ts';
-import { answeringNodes, type ClusterNode, lineIn, type Topology } from './topology.ts';
+import {
+  answeringNodes,
+  type ClusterNode,
+  distinctViews,
+  lineIn,
+  nodeById,
+  type Topology,
+  viewsOf,
+} from './topology.ts';
 
 /**
  * True if the nodes that answer form groups without links between them, and one group has an outdated address for a
- * node of another. After a network partition the addresses are unchanged: MEET would not help.
+ * node of another; or if one has dropped the address of another, as after nodes have swapped addresses. After a network
+ * partition the addresses are unchanged: MEET would not help.
  */
 export function hasLostAddresses(topology: Topology): boolean {
+  const isDropped = ({ id, flags }: NodeLine): boolean =>
+    flags.includes('noaddr') && nodeById(topology, id)?.view !== undefined;
+  if (distinctViews(viewsOf(topology)).some(({ lines }) => lines.some(isDropped))) return true;
   const groups = connectedGroups(answeringNodes(topology), (a, b) => isLinked(a, b) || isLinked(b, a));
   return groups.some((group) =>
     group.some(({ view }) =>

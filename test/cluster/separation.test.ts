@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { withViews } from '../../src/cluster/merge.ts';
 import { hasLostAddresses, isCutOff } from '../../src/cluster/separation.ts';
-import { type Member, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
+import { viewsOf } from '../../src/cluster/topology.ts';
+import { clusterOf, type Member, threeMasters, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 /** Three masters that see no other; `host`: address at which they expect each other. */
 function apart(host: string, link: Member['link'] = 'disconnected') {
@@ -32,4 +34,19 @@ describe('hasLostAddresses', () => {
     expect(isCutOff(topologyOf([first]))).toBe(true);
     expect(isCutOff(topologyOf([viewOf(1, threeMasters)]))).toBe(false);
   });
+});
+
+it('Nodes that answer have to meet again if one has dropped the address of another, though a third links them', () => {
+  const topology = clusterOf([{ number: 1, slots: '0-16383' }, { number: 2 }, { number: 3 }]);
+  const [, second, third] = topology.nodes.map(({ id }) => id);
+  const views = viewsOf(topology).map((view) => ({
+    ...view,
+    kind: undefined,
+    lines: view.lines.map((line) =>
+      view.id === second && line.id === third
+        ? { ...line, ip: '', port: 0, flags: [...line.flags, 'noaddr'], linkState: 'disconnected' as const }
+        : line,
+    ),
+  }));
+  expect([hasLostAddresses(topology), hasLostAddresses(withViews(topology, views))]).toEqual([false, true]);
 });
