@@ -102,6 +102,14 @@ export class OnlyBalancer extends TribError {
   }
 }
 
+/** The error for a list of addresses that lead to different data sets. */
+export function notTogether(one: Address, other: Address): TribError {
+  const names = `${formatAddress(one)} and ${formatAddress(other)}`;
+  return new TribError('usage', `${names} do not belong together.`, {
+    hint: 'List only nodes of one cluster, Sentinels of one group, or a master and its replicas. Run the command once for each data set.',
+  });
+}
+
 export interface FoundServer extends Peer {
   readonly info: InfoFields;
 }

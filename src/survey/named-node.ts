@@ -1,4 +1,5 @@
 /** Finds the node that an operator names: by ID, ID prefix, address, or any host name that leads to it. */
+
 import type { ClientPool } from '../client/pool.ts';
 import { findMaster, nodesMatching, onlyMatch } from '../cluster/find-node.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
@@ -6,10 +7,21 @@ import { TribError } from '../core/errors.ts';
 import { type Address, parseAddress } from '../protocol/text/addresses.ts';
 import { ipsOf, SharedAddress } from './addresses.ts';
 import { findNodeAt } from './ask-node.ts';
+import { survey } from './survey.ts';
 
 /** Throws a TribError ("usage") unless exactly one node matches. */
 export async function nodeNamed(pool: ClientPool, topology: Topology, word: string): Promise<ClusterNode> {
   return onlyMatch(topology, word, await nodesNamed(pool, topology, word));
+}
+
+/** The topology, surveyed again if the address by which the operator has named this node is the only way to it. */
+export async function withNamedNode(
+  pool: ClientPool,
+  topology: Topology,
+  node: ClusterNode,
+): Promise<Topology> {
+  if (node.view !== undefined || !pool.directory.detours.has(node.id)) return topology;
+  return survey(pool, [topology.seed, ...(topology.listed ?? []), pool.addressOf(node)]);
 }
 
 /** Like nodeNamed, but accepts only masters. */

@@ -29,8 +29,9 @@ import {
   type SentinelNode,
   type Server,
   type ServerView,
+  serversOf,
 } from '../sentinel/group.ts';
-import { type FoundServer, findServer } from './addresses.ts';
+import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
@@ -105,6 +106,30 @@ export async function surveySentinel(pool: ClientPool, seeds: readonly Address[]
     return groupOf(sentinel.address, [sentinel, ...listed], new Map());
   }
   throw noSeedAnswers(failures);
+}
+
+/** Throws a TribError ("usage") if a seed answers that is neither a Sentinel nor a server of the group. */
+export async function refuseOtherGroups(
+  pool: ClientPool,
+  group: Group,
+  seeds: readonly Address[],
+): Promise<void> {
+  const servers = group.masters.flatMap(serversOf);
+  const belongs = async (seed: Address): Promise<boolean> => {
+    const { id, address, info } = await findServer(pool, seed, { timeoutMs: surveyTimeoutMs });
+    if (!isSentinelInfo(info))
+      return servers.some((one) => one.id === id || sameAddress(one.address, address));
+    const other = await askSentinel(pool, address, surveyTimeoutMs);
+    // Sentinels that watch the same servers may not know each other.
+    return (
+      group.sentinels.some((one) => one.id === other.id && one.id !== '') ||
+      listedServers([other]).some((listed) => servers.some((one) => sameAddress(one.address, listed)))
+    );
+  };
+  const others = seeds.filter((seed) => !group.sentinels.some(({ address }) => sameAddress(address, seed)));
+  const answers = await Promise.all(others.map((seed) => belongs(seed).catch(() => true)));
+  const stranger = others[answers.indexOf(false)];
+  if (stranger !== undefined) throw notTogether(group.seed, stranger);
 }
 
 /** Sentinels that answered. Several seeds may be names of the same one. */

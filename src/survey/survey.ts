@@ -14,7 +14,7 @@ import { refuseSameIds } from '../plan/same-ids.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
-import { OnlyBalancer, SharedAddress } from './addresses.ts';
+import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
 import { NodeRefuses, silenceOf, withKeysBySlot } from './outage.ts';
@@ -143,13 +143,6 @@ function refuseClones(
   }
 }
 
-export function notTogether(one: Address, other: Address): TribError {
-  const names = `${formatAddress(one)} and ${formatAddress(other)}`;
-  return new TribError('usage', `${names} do not belong together.`, {
-    hint: 'List only nodes of one cluster, or a master and its replicas. Run the command once for each data set.',
-  });
-}
-
 /** Later surveys must find the same cluster at these addresses. An empty node is no cluster yet. */
 function noteCluster({ directory }: ClientPool, { nodes }: Topology, seeds: readonly Address[]): void {
   if (nodes.length === 1 && nodes[0]?.slotCount === 0) return;
@@ -221,6 +214,8 @@ async function askAll(
   const askNext = async (): Promise<void> => {
     for (const [index, address] of left) {
       answers[index] = await findNodeAt(pool, address, options).catch((error: unknown) => {
+        if (error instanceof IsSentinel)
+          return { address, reason: error.message, refusal: 'not-clustered' as const };
         const silence = silenceOf(address, error);
         if (silence.refusal === 'denied' && options.reportDenied !== true) throw error;
         return silence;

@@ -3,6 +3,7 @@
 import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import {
   type Facts,
   type Flow,
@@ -63,6 +64,12 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
   return [...refusals, { outcome: 'unknown', message }];
 }
 
+function hasOnlineReplica(info: InfoFields): boolean {
+  return [...info].some(
+    ([field, value]) => /^slave\d+$/.test(field) && /,port=[1-9]\d*,state=online,/.test(value),
+  );
+}
+
 export const replicasRule: Rule = {
   name: 'replicas',
   holds: 'Each node that receives keys has a live replica.',
@@ -74,6 +81,11 @@ export const replicasRule: Rule = {
     const names = [...targets]
       .filter(({ id }) => nodeById(topology, id)?.role === 'master')
       .filter(({ id }) => !replicasOf(topology, id).some(({ view }) => view?.masterLinkUp === true))
+      // The guard follows a replica that trib cannot reach by its acknowledgements.
+      .filter(
+        ({ id, info }) =>
+          !(hasOnlineReplica(info) && replicasOf(topology, id).some(({ view }) => view === undefined)),
+      )
       .map(({ name }) => name)
       .sort();
     if (names.length === 0) return [];

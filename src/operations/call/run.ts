@@ -17,7 +17,12 @@ import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
-import { findListedSentinel, findListedServer, surveySentinel } from '../../survey/sentinels.ts';
+import {
+  findListedSentinel,
+  findListedServer,
+  refuseOtherGroups,
+  surveySentinel,
+} from '../../survey/sentinels.ts';
 import { surveySeed, unlessSentinel } from '../../survey/survey.ts';
 
 export interface CallOptions extends SeededOptions {
@@ -89,6 +94,7 @@ async function nodesToCall(
     return topology.nodes.filter(isWanted).map((node) => ({ address: node.address, find: () => node }));
   }
   const group = await surveySentinel(pool, seeds);
+  await refuseOtherGroups(pool, group, seeds);
   const masters = master === undefined ? group.masters : [findMasterNamed(group, master)];
   if (only === 'sentinels' || (only === 'all' && /^sentinel$/i.test(String(command[0]))))
     return group.sentinels.map((one) => ({

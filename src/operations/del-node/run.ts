@@ -2,7 +2,14 @@
 
 import { withViews } from '../../cluster/merge.ts';
 import { stateOf } from '../../cluster/node-state.ts';
-import { hasAddress, nameOfNode, slotHolders, type Topology, viewsOf } from '../../cluster/topology.ts';
+import {
+  hasAddress,
+  nameOfNode,
+  nodeById,
+  slotHolders,
+  type Topology,
+  viewsOf,
+} from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { inTurn } from '../../engine/take-turns.ts';
@@ -12,7 +19,7 @@ import { type TribEvent, unchanged } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
-import { nodeNamed, nodesNamed } from '../../survey/named-node.ts';
+import { nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
 import { findForgotten } from './run-absent.ts';
@@ -49,13 +56,15 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
 }
 
 async function* remove(
-  topology: Topology,
+  surveyed: Topology,
   request: DelNodeRequest,
   tools: Tools,
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const leaving = await nodeNamed(tools.pool, topology, request.nodeId);
-  const { id: nodeId } = leaving;
+  const named = await nodeNamed(tools.pool, surveyed, request.nodeId);
+  const { id: nodeId } = named;
+  const topology = await withNamedNode(tools.pool, surveyed, named);
+  const leaving = nodeById(topology, nodeId) ?? named;
   if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
     const message = `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET SOFT on it from a host that does.`;
     yield { type: 'note', severity: 'warning', message };

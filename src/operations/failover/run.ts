@@ -6,7 +6,7 @@ import { withTools } from '../../engine/with-tools.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
-import { nodeNamed } from '../../survey/named-node.ts';
+import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { survey, unlessSentinel } from '../../survey/survey.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import type { PlacementRequest } from './plan-places.ts';
@@ -39,7 +39,8 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       yield yield* runPlan(yield* planPlacement(topology, asked, tools.pool), topology, tools, options);
       return;
     }
-    const request = { ...asked, replicaId: (await nodeNamed(tools.pool, topology, asked.replicaId)).id };
+    const replica = await nodeNamed(tools.pool, topology, asked.replicaId);
+    const request = { ...asked, replicaId: replica.id };
     if (wasElectedMeanwhile(topology, request)) {
       yield {
         type: 'note',
@@ -49,7 +50,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       yield finishedWithoutMoves('failover', true, 0);
       return;
     }
-    const plan = planFailover(topology, request);
-    yield yield* runPlan(plan, topology, tools, options);
+    const present = await withNamedNode(tools.pool, topology, replica);
+    yield yield* runPlan(planFailover(present, request), present, tools, options);
   });
 }

@@ -10,9 +10,8 @@ import type { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { type FoundServer, findServer } from '../../survey/addresses.ts';
-import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
-import { notTogether } from '../../survey/survey.ts';
+import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
+import { findListedServer, refuseOtherGroups, surveySentinel } from '../../survey/sentinels.ts';
 import { askMaster, asTemporary, lookOptions, type View } from './ask-master.ts';
 import { allSlots, type Finder, type Layout, positionIn } from './shard.ts';
 
@@ -52,11 +51,7 @@ export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finde
     const isSettled = still?.info.get('role') === 'master' && given[0]?.id === still.id;
     const master = isSettled ? still : await findAnew(earlier);
     seenMs = pool.clock.monotonicMs();
-    return layoutOf(
-      master,
-      given.filter(({ info }) => info.get('role') !== 'master'),
-      [],
-    );
+    return layoutOf(master, replicasOf(master.info, given), [], []);
   };
 }
 
@@ -68,6 +63,7 @@ export function sentinelFinder(
   let sentinels = seeds;
   return async (earlier) => {
     const group = await surveySentinel(pool, sentinels);
+    if (earlier === undefined) await refuseOtherGroups(pool, group, seeds);
     const watched = findMasterNamed(group, name, '--from-master');
     const names = group.sentinels.flatMap(({ id }) => (id === '' ? [] : `${id} ${watched.name}`));
     const server = await findListedServer(pool, group, watched.master, lookOptions).catch(asTemporary);
@@ -78,7 +74,7 @@ export function sentinelFinder(
     const replicas = watched.replicas
       .filter(({ address }) => address.port !== 0)
       .map(({ address }) => replicaAt(address, historyOf(master.info)));
-    const layout = layoutOf(master, replicas, names);
+    const layout = layoutOf(master, replicasOf(master.info, []), replicas, names);
     if (earlier !== undefined && !layout.names.some((each) => earlier.names.includes(each)))
       throw otherDataSet(master);
     sentinels = group.sentinels.map(({ address }) => address);
@@ -153,17 +149,31 @@ function aboutMasterOf(replica: Address): (error: unknown) => never {
   };
 }
 
-/** `others`: replicas that the master may not list, or lists under another address. */
+/** The replicas that a master lists. If all on one port are among the `given` servers, these have the addresses. */
+function replicasOf(master: InfoFields, given: readonly FoundServer[]): Peer[] {
+  const listed = [...master].flatMap(([field, value]) => {
+    const [, host, port] = (/^slave\d+$/.test(field) && /^ip=([^,]+),port=([1-9]\d*)/.exec(value)) || [];
+    return host === undefined ? [] : [{ host, port: Number(port) }];
+  });
+  const own = [...new Map(given.map((one) => [one.id, one])).values()].filter(
+    ({ info }) => info.get('master_link_status') === 'up',
+  );
+  const isGiven = ({ port }: Address): boolean =>
+    own.filter(({ info }) => infoNumber(info, 'tcp_port') === port).length >=
+    listed.filter((other) => other.port === port).length;
+  const addresses = [...listed.filter((one) => !isGiven(one)), ...own.map(({ address }) => address)];
+  const distinct = new Map(addresses.map((address) => [formatAddress(address), address]));
+  return [...distinct.values()].map((address) => replicaAt(address, historyOf(master)));
+}
+
+/** `others`: replicas that the master may not list at present. */
 function layoutOf(
   { id, address, info }: View,
+  replicas: readonly Peer[],
   others: readonly Peer[],
   otherNames: readonly string[],
 ): Layout {
   const history = historyOf(info);
-  const replicas = [...info].flatMap(([field, value]) => {
-    const [, host, port] = (/^slave\d+$/.test(field) && /^ip=([^,]+),port=([1-9]\d*)/.exec(value)) || [];
-    return host === undefined ? [] : [replicaAt({ host, port: Number(port) }, history)];
-  });
   const further = others.filter((other) => !replicas.some((one) => sameAddress(one.address, other.address)));
   const slots = { slots: allSlots, migrating: [], importing: [] };
   return {

@@ -1,7 +1,9 @@
 /** Checks what trib concludes from addresses that lead through tunnels, or to other servers than before. */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { startSentinel } from '../../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
@@ -119,6 +121,17 @@ describeOnRedis7('addresses', (redis7) => {
     expect([ran.code, ran.stderr]).toEqual([2, expect.stringContaining('do not belong together')]);
   });
 
+  it('A port that names the node to remove is also the way to it', async () => {
+    const four = await startCluster(3, { ...redis7, spares: 1 });
+    others.push(four);
+    const [entry = '', , , spare = ''] = four.addresses;
+    expect((await trib(['add-node', spare, entry, '--yes'])).code).toBe(0);
+    network.hide(four.ports.slice(3));
+    const port = at((await network.relay(() => four.ports[3] ?? 0)).port);
+    expect((await network.trib(['del-node', entry, port, '--yes'])).code).toBe(0);
+    expect(await four.linesOf(3)).toHaveLength(1);
+  });
+
   describe('a proxy', () => {
     it('takes a login, which no message shows', async () => {
       const proxy = at(await network.socks('me:s3cret@'));
@@ -205,6 +218,19 @@ describeOnRedis7('addresses', (redis7) => {
       expect(await countKeys(live)).toBe(20);
     });
 
+    it('locks and releases a master and its replica behind forwarded ports', async () => {
+      const master = await server('a', 1);
+      const ports = [master.port, (await replicaOf(master)).port];
+      const from = (await Promise.all(ports.map((port) => network.relay(() => port))))
+        .map(({ port }) => at(port))
+        .join();
+      network.hide(ports);
+      const cutOver = await network.trib(sync(from, '--cutover'));
+      expect([cutOver.code, cutOver.stdout]).toEqual([0, expect.not.stringContaining('will accept writes')]);
+      const released = await network.trib(['sync', '--from', from, '--release', '--events']);
+      expect([released.code, released.stdout]).toEqual([0, expect.stringContaining('"nodes":2')]);
+    });
+
     it('locks no server that only has the address under which a replica is listed', async () => {
       const [master, unrelated] = [await server('a', 1), await server('b', 0)];
       await replicaOf(master, '--replica-announce-port', String(unrelated.port));
@@ -216,4 +242,29 @@ describeOnRedis7('addresses', (redis7) => {
       expect(await unrelated.client.text('SET', 'mine', 'v')).toBe('OK');
     });
   });
+});
+
+it('Lists with a Sentinel are refused if the other server is not of its group', async () => {
+  const [group, cluster, unrelated] = await Promise.all([
+    startSentinel(),
+    startCluster(1, { engine: 'bundled' }),
+    startStandalone('bundled'),
+  ]);
+  try {
+    const [sentinel = '', other = ''] = group.sentinels.map(({ address }) => address);
+    const [node = ''] = cluster.addresses;
+    for (const words of [
+      ['call', `${sentinel},${node}`, 'PING'],
+      ['call', `${node},${sentinel}`, 'PING'],
+      ['verify', node, '--from', `${sentinel},${at(unrelated.port)}`],
+    ]) {
+      const { code, stderr } = await trib(words);
+      expect([code, stderr]).toEqual([2, expect.stringContaining('do not belong together')]);
+    }
+    expect(
+      (await trib(['verify', node, '--from', `${sentinel},${other.replace('127.0.0.1', 'localhost')}`])).code,
+    ).toBe(0);
+  } finally {
+    await Promise.all([group.stop(), cluster.stop(), unrelated.stop()]);
+  }
 });
