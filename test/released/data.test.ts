@@ -214,12 +214,15 @@ describe('files from commit df28756', () => {
   });
 });
 
-describe('files from commit bbbe43d', () => {
+describe('files from commit bbbe43d', needs('time'), () => {
   it('sync continues from its state; the backup, the plans and the topology file still fit', async () => {
     const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`bbbe43d/${name}`)));
     const [target = '', source = ''] = [0, nodeCount].map((index) => `127.0.0.1:${ports[index]}`);
     try {
-      for (const cluster of clusters) await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
+      // At once, before another test takes one of the ports.
+      await Promise.all(
+        clusters.map((cluster) => expectDone(['up', '--dir', cluster, '--keep', '--detach'])),
+      );
       const files = copyOf('bbbe43d/plans');
       for (const plan of readdirSync(files)) await expectDone(['apply', join(files, plan), '--dry-run']);
       cpSync(join(released, 'bbbe43d/exported.yaml'), join(dir, 'exported.yaml'));
