@@ -2,6 +2,7 @@
  * Adds a new node to a running cluster. It sends a MEET to every member: gossip would take longer, and does not add a
  * node that a member has just forgotten (cluster.c clusterBlacklistExists); MEET does.
  */
+import { OtherServer } from '../client/proof.ts';
 import { isSettled } from '../cluster/merge.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
@@ -19,6 +20,8 @@ interface Member {
   readonly member: NodeRef;
   /** Undefined if it does not answer. */
   readonly view: NodeView | undefined;
+  /** Set if another server answers in its place. */
+  readonly displaced?: OtherServer | undefined;
 }
 
 interface MissingLink {
@@ -31,6 +34,7 @@ interface MissingLink {
 export async function join(step: Join, context: StepContext): Promise<'done' | 'already'> {
   let rounds = 0;
   let nextMeetMs = 0;
+  let displaced: OtherServer | undefined;
   await poll(
     context,
     async (elapsedMs) => {
@@ -39,6 +43,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
       if (typeof own === 'string') return own;
       const looks = await Promise.all(step.members.map((member) => look(member, context)));
       const members = stillMembers(looks, own);
+      displaced = members.find((member) => member.displaced !== undefined)?.displaced;
       const missing = missingLinks(step.node, own[0], members);
       const [example] = missing;
       if (example === undefined) return undefined;
@@ -54,6 +59,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
       return example.reason;
     },
     (reason) =>
+      displaced ??
       new TribError('timeout', `${formatAddress(step.node.address)} has not joined the cluster: ${reason}.`, {
         hint: 'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port. A removed node cannot rejoin for 60 s.',
       }),
@@ -66,7 +72,7 @@ async function look(member: NodeRef, { pool }: StepContext): Promise<Member> {
     return { member, view: await askNode(pool, member) };
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth') throw error;
-    return { member, view: undefined };
+    return { member, view: undefined, displaced: error instanceof OtherServer ? error : undefined };
   }
 }
 
