@@ -274,8 +274,8 @@ export class NodeClient {
   }
 
   /**
-   * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH, the proof and SELECT. Throws a
-   * TribError: "connect", "auth", "timeout".
+   * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH, the proof and SELECT.
+   * Throws a TribError: "connect", "auth", "timeout".
    */
   connect(timeoutMs = this.#options.replyTimeoutMs): Promise<Connection> {
     if (this.#connection?.closed === false) return Promise.resolve(this.#connection);

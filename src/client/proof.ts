@@ -12,7 +12,7 @@ import type { Peer } from './peer.ts';
 
 /** The peer is not at its address, so it counts as unreachable. */
 export class OtherServer extends ConnectionLost {
-  /** `who` and `expected` complete "is ...". */
+  /** `who` has answered instead of `expected`. */
   constructor(address: Address, who: string, expected: string) {
     super(`Another server answers at ${formatAddress(address)}: ${who}, not ${expected}.`, {
       hint: 'trib left it alone. Either the address leads elsewhere from this host, or the server was replaced.',
@@ -81,7 +81,7 @@ async function askNodeId(connection: Connection, timeoutMs: number): Promise<str
   let command = ['CLUSTER', 'MYID'];
   let [reply] = await connection.send([command], timeoutMs);
   if (reply instanceof ReplyError && !isUnavailable(reply.message)) {
-    // Every user of trib may run this, but in a large cluster its reply is long.
+    // The ACL users of the manual may lack CLUSTER MYID, but not this. In a large cluster its reply is long.
     command = ['CLUSTER', 'NODES'];
     [reply] = await connection.send([command], timeoutMs);
   }

@@ -17,7 +17,7 @@ export async function openTunnel(
   timeoutMs: number,
 ): Promise<void> {
   const { host, port, username, password } = proxy;
-  // Until the library listens.
+  // An error before the library has added its listeners must not end the process.
   socket.on('error', () => {});
   const { SocksClient } = await import('socks');
   try {
@@ -30,7 +30,7 @@ export async function openTunnel(
     });
   } catch (error) {
     socket.destroy();
-    // The library's error is no cause: it holds the password.
+    // Do not attach the library's error: it contains the password.
     throw failure(messageOf(error), formatAddress(proxy), formatAddress(address), timeoutMs);
   }
 }

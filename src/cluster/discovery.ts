@@ -144,7 +144,7 @@ export function isDisplaced({ silence }: ClusterNode): boolean {
   return silence?.startsWith(displaced) === true;
 }
 
-/** The silence of any other node that is listed at the address of this one. */
+/** Why any other node that is listed at the address of this one does not answer. */
 export function displacedBy({ id, address }: NodeView): Silence {
   return { address, reason: `${displaced}: ${shortId(id)}` };
 }

@@ -196,7 +196,7 @@ export function announcedBy(view: NodeView): Address | undefined {
   return own === undefined || !host ? undefined : { host, port: own.port };
 }
 
-/** The address that tells the machine of a node. A port that is forwarded to this host does not. */
+/** Where a node runs: its announced address if trib reaches it through a port on loopback, else the one that trib uses. */
 export function homeAddressOf({ address, view }: Pick<ClusterNode, 'address' | 'view'>): Address {
   const announced = view && announcedBy(view);
   return announced !== undefined && isLoopback(address.host) && !isLoopback(announced.host)

@@ -52,7 +52,7 @@ export async function setDirective(
   await pool.at(node).demand(['CONFIG', 'SET', name, value], { repeatable: true });
 }
 
-/** "gone": no process listens there, or another server, so the effect of CONFIG SET is gone too. */
+/** "gone": nothing listens at its address, or another server does (see `displacementOf`). */
 export type Presence = 'there' | 'silent' | 'gone';
 
 /** Checks a node without waiting for one that is gone. */

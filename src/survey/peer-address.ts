@@ -26,7 +26,7 @@ async function ask(client: NodeClient): Promise<Address> {
   ]);
   // The address at which the node accepted this connection; Redis tells it since 6.2.
   const local = /\bladdr=\[?([^\s\]]+)\]?:\d+/.exec(String(info))?.[1];
-  // A node's own line comes late: it keeps an old address after a restart on another host.
+  // A node's own line is the last choice: it keeps an old address after a restart on another host.
   const known = [settings?.get('cluster-announce-ip'), local, own?.ip];
   const isDirect = isSamePort && (local ?? reached) === reached;
   const host = [...known.filter(isRoutable), ...(isDirect ? [] : known), reached].find(isAddress);

@@ -119,7 +119,7 @@ export async function surveySeed(pool: ClientPool, seeds: readonly Address[]): P
   return topology;
 }
 
-/** Nodes that were reached at the addresses which their peers name need no such check. */
+/** Throws a TribError ("usage") if given addresses lead to a cluster and to its clone. Only detours can do that. */
 function refuseClones(
   { directory }: ClientPool,
   views: readonly NodeView[],

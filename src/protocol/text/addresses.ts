@@ -46,7 +46,7 @@ export function sameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && a.host === b.host;
 }
 
-/** True for a host that means another machine wherever it is used. */
+/** True for 127.0.0.0/8, ::1 and localhost. */
 export function isLoopback(host: string): boolean {
   return /^(127\.[\d.]+|::1|localhost)$/i.test(host);
 }

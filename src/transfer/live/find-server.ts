@@ -29,7 +29,7 @@ export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finde
     const sinceMs = pool.clock.monotonicMs() - seenMs;
     const isOwn = (server: FoundServer): boolean => {
       if (earlier === undefined || sharesName(earlier, server)) return true;
-      // The uptime is not exact, so the verdict could change.
+      // Remember a refusal: the uptime is not exact, so a later look could accept the same server.
       if (!isRestartOf(earlier, server, sinceMs)) refused.add(server.id);
       return !refused.has(server.id);
     };
