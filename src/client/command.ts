@@ -109,3 +109,11 @@ export function refusal(address: Address, command: Command, error: ReplyError): 
       return new TribError('failed', message);
   }
 }
+
+/** For `catch`: the value that stands for a server which fails or refuses. Any other error is a bug, and is thrown. */
+export function ifFailed<const T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof TribError || error instanceof ReplyError) return value;
+    throw error;
+  };
+}

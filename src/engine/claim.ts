@@ -10,7 +10,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, type Topology } from '../cluster/topology.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
-import type { Plan, Step } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
@@ -47,7 +47,7 @@ export class Claim {
     this.#topology = topology;
     this.#tools = tools;
     this.#pool = tools.pool.impatient();
-    const ids = new Set(plan.steps.flatMap((step) => changedBy(step, topology)));
+    const ids = new Set(plan.steps.flatMap((step) => kindOf(step).changes(step, topology)));
     this.#nodes = topology.nodes.filter(({ id, view }) => ids.has(id) && view !== undefined);
   }
 
@@ -131,26 +131,4 @@ export class Claim {
 /** Only runs of one family conflict. A sync follows every change of its target but another sync of the same keys. */
 function familyOf({ steps: [step] }: Plan): string {
   return step?.kind === 'sync-keys' ? `trib-sync-${Buffer.from(step.match ?? '').toString('hex')}` : 'trib';
-}
-
-/** IDs of the nodes whose slots or membership a step changes. Failovers conflict with nothing: plans follow them. */
-function changedBy(step: Step, topology: Topology): string[] {
-  if ('slots' in step || step.kind === 'sync-keys')
-    return kindOf(step)
-      .needs(step, topology)
-      .map(({ id }) => id);
-  switch (step.kind) {
-    case 'forget':
-      return [step.id];
-    case 'take-over':
-      return [step.node.id, step.master.id];
-    case 'join':
-    case 'replicate':
-    case 'release':
-    case 'reset':
-    case 'restart':
-      return [step.node.id];
-    default:
-      return [];
-  }
 }

@@ -5,8 +5,8 @@
 
 import { TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
-import type { GatherKeys, MoveSlots, Plan, Step } from '../plan/plan.ts';
-import type { StepOf } from '../plan/steps/kinds.ts';
+import type { Plan, Step } from '../plan/plan.ts';
+import { kindOf, type StepOf } from '../plan/steps/kinds.ts';
 import { channel } from '../runtime/channel.ts';
 import { Interrupted, type StepContext } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
@@ -45,7 +45,7 @@ import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { MasterTracker } from './master-tracker.ts';
-import { runConcurrently } from './side-by-side.ts';
+import { type Pair, runConcurrently } from './side-by-side.ts';
 
 type Outcome = 'done' | 'already';
 
@@ -56,7 +56,10 @@ const maxFailovers = 5;
  * Yields events. When a step fails, waits for the concurrent ones, then throws a TribError. Temporary settings are
  * always restored.
  */
-export async function* execute(plan: Plan, base: Omit<StepContext, 'emit'>): AsyncGenerator<TribEvent, void> {
+export async function* execute(
+  plan: Plan,
+  base: Omit<StepContext, 'emit' | 'failovers'>,
+): AsyncGenerator<TribEvent, void> {
   const pieces = inPieces(plan.steps);
   const changed = new TemporarySettings();
   const masters = new MasterTracker(plan, base);
@@ -87,12 +90,10 @@ export async function* execute(plan: Plan, base: Omit<StepContext, 'emit'>): Asy
 
 /** Steps that can run concurrently: neighbours of one kind. */
 function groupAt(pieces: readonly Piece[], start: number): Piece[] {
-  const kind = pieces[start]?.step.kind;
-  // It changes the claims of a master that may be the bystander of the next one.
-  if (kind === 'roll-back') return pieces.slice(start, start + 1);
-  if (kind === 'restart' || kind === 'fail-back') return pieces.slice(start, start + 1);
+  const { step } = pieces[start] as Piece;
+  if (kindOf(step).runs === 'alone') return pieces.slice(start, start + 1);
   let end = start;
-  while (end < pieces.length && pieces[end]?.step.kind === kind) end++;
+  while (end < pieces.length && pieces[end]?.step.kind === step.kind) end++;
   return pieces.slice(start, end);
 }
 
@@ -120,13 +121,13 @@ async function runGroup(
     if (piece.ends) context.emit({ type: 'step-finished', ...shown, outcome });
     return [];
   };
-  const running = isPaired(steps)
+  const running = steps.every(isPaired)
     ? runConcurrently(
         steps,
-        (step, turn) => announce(step, (now) => runPaired(now as PairedStep, { ...context, turn })),
+        (step, turn) => announce(step, (now) => runStep(now, { ...context, turn })),
         context,
       )
-    : steps.map((step) => announce(step, (now) => runStep(now as Exclude<Step, PairedStep>, context)));
+    : steps.map((step) => announce(step, (now) => runStep(now, context)));
   const left: Step[] = [];
   const failures: unknown[] = [];
   for (const result of await Promise.allSettled(running)) {
@@ -176,25 +177,17 @@ function worstOf(failures: readonly unknown[]): unknown {
   return other ?? (differing.length > 1 ? KeysDiffer.together(differing) : differing[0]);
 }
 
-/** Steps in which one node sends keys to another; their order matters. */
-type PairedStep = MoveSlots | GatherKeys | StepOf<'roll-back'>;
-
-function isPaired(group: readonly Step[]): group is readonly PairedStep[] {
-  return group.every(({ kind }) => kind === 'move-slots' || kind === 'gather-keys' || kind === 'roll-back');
+function isPaired(step: Step): step is Step & Pair {
+  return kindOf(step).runs === 'paired';
 }
 
-function runPaired(step: PairedStep, context: StepContext): Promise<Outcome | PairedStep> {
-  if (step.kind === 'roll-back') return rollBack(step, context);
-  return step.kind === 'move-slots' ? moveSlots(step, context) : gatherKeys(step, context);
-}
+/** A runner returns the rest of its step after an interruption. */
+type Runner<S> = (step: S, context: StepContext) => Promise<Outcome | S>;
 
-/** Runs every kind of step except those between a pair of nodes. */
-const runners: {
-  readonly [Kind in Exclude<Step['kind'], PairedStep['kind']>]: (
-    step: StepOf<Kind>,
-    context: StepContext,
-  ) => Promise<Outcome>;
-} = {
+const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
+  'move-slots': moveSlots,
+  'gather-keys': gatherKeys,
+  'roll-back': rollBack,
   'assign-slots': assignSlots,
   'activate-masters': activateMasters,
   'set-config-epoch': setConfigEpoch,
@@ -233,8 +226,7 @@ const runners: {
   'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
 };
 
-function runStep<S extends Exclude<Step, PairedStep>>(step: S, context: StepContext): Promise<Outcome> {
+function runStep(step: Step, context: StepContext): Promise<Outcome | Step> {
   // The table pairs each kind with its runner; TypeScript cannot follow that through a union.
-  const run = runners[step.kind] as (step: S, context: StepContext) => Promise<Outcome>;
-  return run(step, context);
+  return (runners[step.kind] as Runner<Step>)(step, context);
 }

@@ -10,7 +10,7 @@ import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import { Guards } from '../runtime/guards/guards.ts';
 import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
-import { type OperationOptions, stepContext, type Tools } from '../runtime/options.ts';
+import { accessOf, type OperationOptions, type Tools } from '../runtime/options.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
@@ -74,9 +74,11 @@ export async function* runPlan(
     }
     yield* save(plan, options);
 
+    const { pace } = tools;
+    pace.start(plan.options);
     const restarts = restartsOf(plan, present.topology, inspector, options);
-    const atomic = atomicOf(present);
-    yield* tally.record(execute(plan, { ...stepContext(tools, options, plan), guards, restarts, atomic }));
+    const means = { moveOptions: plan.options, pace, guards, restarts, atomic: atomicOf(present) };
+    yield* tally.record(execute(plan, { ...accessOf(tools, options), ...means }));
 
     const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
     if (failure !== undefined) throw failure;

@@ -14,7 +14,7 @@ import { KeysDiffer } from '../transfer/keys-differ.ts';
 /** Limit of concurrent steps; more streams would only wait for each other. */
 const maxAtOnce = 8;
 
-interface Pair {
+export interface Pair {
   readonly source: { readonly id: string };
   readonly target: { readonly id: string };
 }

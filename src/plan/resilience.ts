@@ -1,9 +1,12 @@
 /** Finds how a plan weakens a cluster: masters that become replicas, too few voters, shards without a replica. Pure. */
+
 import { fewestMasters } from '../cluster/placement.ts';
 import { nameOfNode, slotOwners, type Topology } from '../cluster/topology.ts';
 import { counted } from '../core/counted.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { nameOfRef, type Plan } from './plan.ts';
+import { kindOf } from './steps/kinds.ts';
+import type { RoleChanges } from './steps/step-kind.ts';
 
 interface Role {
   readonly name: string;
@@ -38,50 +41,33 @@ export function rolesAfter({ steps }: Plan, topology: Topology, staysMaster: (id
     for (const [id, role] of roles)
       if (id === formerId || role.masterId === formerId) role.masterId = masterId;
   };
-  const promote = (id: string, formerId: string): void => {
-    const [role, former] = [roles.get(id), roles.get(formerId)];
-    if (role === undefined || former === undefined || role.slots > 0) return;
-    follow(formerId, id);
-    [role.masterId, role.slots, former.slots] = [undefined, former.slots, 0];
+  const kept = new Set<string>();
+  const changes: RoleChanges = {
+    move(slots, sourceId, targetId) {
+      const [source, target] = [roles.get(sourceId), roles.get(targetId)];
+      const left = [...SlotSet.fromRanges(slots)].filter((slot) => owners[slot]?.id !== targetId);
+      if (source === undefined || target === undefined || left.length === 0) return;
+      source.slots -= left.length;
+      target.slots += left.length;
+      if (source.slots === 0 && !kept.has(sourceId) && !staysMaster(sourceId)) follow(sourceId, targetId);
+    },
+    keepAsMaster: (id) => kept.add(id),
+    add(node) {
+      if (!roles.has(node.id)) roles.set(node.id, { name: nameOfRef(node), slots: 0, masterId: undefined });
+    },
+    remove: (id) => roles.delete(id),
+    setMaster(id, masterId) {
+      const role = roles.get(id);
+      if (role !== undefined) role.masterId = masterId;
+    },
+    promote(id, formerId) {
+      const [role, former] = [roles.get(id), roles.get(formerId)];
+      if (role === undefined || former === undefined || role.slots > 0) return;
+      follow(formerId, id);
+      [role.masterId, role.slots, former.slots] = [undefined, former.slots, 0];
+    },
   };
-  for (const step of steps) {
-    switch (step.kind) {
-      case 'move-slots': {
-        const [source, target] = [roles.get(step.source.id), roles.get(step.target.id)];
-        const left = [...SlotSet.fromRanges(step.slots)].filter(
-          (slot) => owners[slot]?.id !== step.target.id,
-        );
-        if (source === undefined || target === undefined || left.length === 0) break;
-        source.slots -= left.length;
-        target.slots += left.length;
-        const isKept = steps.some(
-          (other) => other.kind === 'replica-migration' && other.node.id === step.source.id,
-        );
-        if (source.slots === 0 && !isKept && !staysMaster(step.source.id))
-          follow(step.source.id, step.target.id);
-        break;
-      }
-      case 'join':
-        if (!roles.has(step.node.id))
-          roles.set(step.node.id, { name: nameOfRef(step.node), slots: 0, masterId: undefined });
-        break;
-      case 'replicate':
-      case 'release': {
-        const role = roles.get(step.node.id);
-        if (role !== undefined) role.masterId = step.kind === 'release' ? undefined : step.master.id;
-        break;
-      }
-      case 'take-over':
-        promote(step.node.id, step.master.id);
-        break;
-      case 'failover':
-        promote(step.replica.id, step.master.id);
-        break;
-      case 'forget':
-        roles.delete(step.id);
-        break;
-    }
-  }
+  for (const step of steps) kindOf(step).predict(step, changes);
   return roles;
 }
 

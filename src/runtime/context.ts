@@ -12,23 +12,15 @@ import type { Guards } from './guards/guards.ts';
 import type { Pace } from './pace.ts';
 import type { Restarts } from './restarts.ts';
 
-export interface StepContext {
+/** What any work on servers has, also outside a plan. */
+export interface Access {
   readonly pool: ClientPool;
   readonly clock: Clock;
   readonly emit: (event: TribEvent) => void;
   /** Aborted when the operator interrupts: finish work in progress, start nothing new. */
   readonly signal: AbortSignal | undefined;
-  readonly moveOptions: MoveOptions;
-  /** Set if slots move by atomic migration. */
-  readonly atomic?: Atomic | undefined;
-  /** For concurrent steps: the turn to wait for before slots move. */
-  readonly turn?: Turn | undefined;
   /** Limits the speed of all moves together; may change while they run. */
   readonly pace?: Pace | undefined;
-  /** These three are missing only if a step runs outside a plan. */
-  readonly guards?: Guards | undefined;
-  readonly failovers?: Failovers | undefined;
-  readonly restarts?: Restarts | undefined;
   /** Credentials for the external server from which keys are imported. */
   readonly sourceCredentials?: Credentials | undefined;
   readonly sourceTls?: TlsSettings | false | undefined;
@@ -37,15 +29,24 @@ export interface StepContext {
   readonly joinTimeoutMs: number;
 }
 
+/** Only a running plan has this, so no key moves without guards. */
+export interface StepContext extends Access {
+  readonly moveOptions: MoveOptions;
+  readonly guards: Guards;
+  readonly failovers: Failovers;
+  readonly restarts: Restarts;
+  /** Set if slots move by atomic migration. */
+  readonly atomic?: Atomic | undefined;
+  /** For concurrent steps: the turn to wait for before slots move. */
+  readonly turn?: Turn | undefined;
+}
+
 /** The engine that the preflight has chosen. */
 export interface Atomic {
   readonly dialect: ServerVersion['brand'];
   /** True if MIGRATE may move the slots that the servers refuse to migrate. */
   readonly mayFallBack: boolean;
 }
-
-/** For work that is not part of a plan. */
-export type Access = Omit<StepContext, 'moveOptions'>;
 
 /** What a step needs in order to continue after a failover. */
 export interface Failovers {
@@ -73,7 +74,7 @@ export class Interrupted extends Error {
  * last reason on timeout, and Interrupted if the operator interrupts.
  */
 export async function poll<Reason>(
-  context: StepContext,
+  context: Access,
   ask: (elapsedMs: number) => Promise<Reason | undefined>,
   giveUp: (reason: Reason) => Error,
 ): Promise<void> {

@@ -8,7 +8,7 @@ import type { Clock } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
 import type { Plan, SafetyOptions } from '../plan/plan.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';
-import { type Access, defaultJoinTimeoutMs, type StepContext } from './context.ts';
+import { type Access, defaultJoinTimeoutMs } from './context.ts';
 import type { Job } from './jobs/job.ts';
 import type { Pace } from './pace.ts';
 import type { RestartMeans } from './restarts.ts';
@@ -64,11 +64,4 @@ export interface Tools {
 export function accessOf({ pool, clock, signal }: Tools, options: OperationOptions): Omit<Access, 'emit'> {
   const { sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs = defaultJoinTimeoutMs } = options;
   return { pool, clock, signal, sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs };
-}
-
-export function stepContext(tools: Tools, options: OperationOptions, plan: Plan): Omit<StepContext, 'emit'> {
-  const { pace } = tools;
-  // A saved plan gets the options of this run only when it is complete, which may be later.
-  pace.start({ ...plan.options, maxLoadPercent: options.maxLoadPercent ?? plan.options.maxLoadPercent });
-  return { ...accessOf(tools, options), moveOptions: plan.options, pace };
 }

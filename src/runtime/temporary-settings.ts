@@ -5,7 +5,7 @@ import { OtherServer } from '../client/proof.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import type { StepContext } from './context.ts';
+import type { Access } from './context.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -30,7 +30,7 @@ export class TemporarySettings {
   }
 
   /** Restores all settings at once after the plan ended early. */
-  async setBack(context: StepContext): Promise<void> {
+  async setBack(context: Access): Promise<void> {
     for (const change of this.#changes.splice(0)) {
       if (change.kind === 'replica-failover') await setBack(change.nodes, noFailover, 'no', context);
       else await setBack([change.node], allowMigration, 'yes', context);
@@ -47,7 +47,7 @@ export async function setDirective(
   node: NodeRef,
   name: string,
   value: string,
-  { pool }: Pick<StepContext, 'pool'>,
+  { pool }: Pick<Access, 'pool'>,
 ): Promise<void> {
   await pool.at(node).demand(['CONFIG', 'SET', name, value], { repeatable: true });
 }
@@ -56,7 +56,7 @@ export async function setDirective(
 export type Presence = 'there' | 'silent' | 'gone';
 
 /** Checks a node without waiting for one that is gone. */
-export async function presenceOf(node: NodeRef, { pool }: Pick<StepContext, 'pool'>): Promise<Presence> {
+export async function presenceOf(node: NodeRef, { pool }: Pick<Access, 'pool'>): Promise<Presence> {
   const client = pool.at(node);
   const ask = (): Promise<Presence> =>
     client.pipeline([['PING']]).then(
@@ -75,7 +75,7 @@ export async function presenceOf(node: NodeRef, { pool }: Pick<StepContext, 'poo
 /** For a node that is gone: the error that names the server at its address, if there is one. */
 export async function displacementOf(
   node: NodeRef,
-  { pool }: Pick<StepContext, 'pool'>,
+  { pool }: Pick<Access, 'pool'>,
 ): Promise<OtherServer | undefined> {
   const error: unknown = await pool
     .at(node)
@@ -89,7 +89,7 @@ export async function setBack(
   nodes: readonly NodeRef[],
   name: string,
   value: string,
-  context: StepContext,
+  context: Access,
 ): Promise<void> {
   await Promise.all(
     nodes.map(async (node) => {

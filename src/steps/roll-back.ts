@@ -47,15 +47,15 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<'d
     await SizeGuard.of(ends, unpaced),
     unpaced,
   );
-  const guard = context.guards?.of(owner);
-  await guard?.settle(context);
+  const guard = context.guards.of(owner);
+  await guard.settle(context);
   // Replicas leave a master that has no slot.
   const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
   for (let at = 0; at < slots.length; at += atOnce) {
     if (context.signal?.aborted === true) return { ...step, slots: rangesOf(slots.slice(at)) };
     await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
   }
-  await guard?.settle(context);
+  await guard.settle(context);
   return 'done';
 }
 

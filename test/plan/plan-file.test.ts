@@ -48,6 +48,7 @@ describe('Plans in files', () => {
     );
   });
 
+  const anImport = { kind: 'import-keys', source: { host: 'h', port: 1 }, masters: [], keys: 0 };
   it.each([
     [{ seed: { host: 'h' } }, 'seed.port is missing'],
     [{ seed: { host: 1 } }, 'seed.host is not a string'],
@@ -56,6 +57,13 @@ describe('Plans in files', () => {
     [{ steps: [{ kind: 'jump' }] }, 'steps[0].kind is an unknown step ("jump")'],
     [{ steps: [{ kind: 'meet', nodes: [{ id: 'x' }] }] }, 'steps[0].nodes[0].id is not a node ID'],
     [{ options: { timeoutMs: 1, engine: 'x' } }, `options.engine is not one of ${engines.join(', ')}`],
+    [{ options: { timeoutMs: 1, replace: 'true' } }, 'options.replace is not true or false'],
+    [
+      { options: { timeoutMs: 1, keysPerSecond: 0 } },
+      'options.keysPerSecond is not an integer of at least 1',
+    ],
+    [{ steps: [{ ...anImport, copy: 'yes' }] }, 'steps[0].copy is not true or false'],
+    [{ steps: [anImport] }, 'steps[0].copy is missing'],
   ])('name the invalid field in %j', (change, why) => {
     const text = JSON.stringify({ format: 'trib-plan', ...plans[1]?.[1], ...change });
     expect(() => parsePlan(text)).toThrow(`The file is not a trib plan: ${why}.`);

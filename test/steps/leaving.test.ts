@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { defaultMoveOptions, type NodeRef } from '../../src/plan/plan.ts';
+import type { NodeRef } from '../../src/plan/plan.ts';
 import type { StepContext } from '../../src/runtime/context.ts';
 import type { TribEvent } from '../../src/runtime/events.ts';
 import { copyFunctions } from '../../src/steps/copy-functions.ts';
@@ -10,6 +10,7 @@ import { failover } from '../../src/steps/failover/run.ts';
 import { forget } from '../../src/steps/forget.ts';
 import { reset } from '../../src/steps/reset.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 import { idOf } from '../helpers/fakes/views.ts';
 
 const servers: ScriptedServer[] = [];
@@ -45,14 +46,11 @@ async function node(
 function context(joinTimeoutMs = 2000): StepContext {
   pool = new ClientPool({ ...defaultClientOptions, patienceMs: 0 }, systemClock);
   events = [];
-  return {
-    pool,
-    clock: systemClock,
+  return stepContext(pool, {
     emit: (event) => events.push(event),
-    signal: undefined,
-    moveOptions: defaultMoveOptions,
+
     joinTimeoutMs,
-  };
+  });
 }
 
 const requestsOf = (server: ScriptedServer, word: string): string[] =>

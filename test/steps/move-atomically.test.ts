@@ -9,6 +9,7 @@ import type { StepContext } from '../../src/runtime/context.ts';
 import type { TribEvent } from '../../src/runtime/events.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 import { clusterOf } from '../helpers/fakes/views.ts';
 
 /** For tests with real servers see atomic-migration.test.ts. */
@@ -38,15 +39,13 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     const events: TribEvent[] = [];
     pool?.close();
     pool = new ClientPool({ ...defaultClientOptions, patienceMs: 1000 }, systemClock);
-    const context: StepContext = {
-      pool,
-      clock: systemClock,
+    const context: StepContext = stepContext(pool, {
       emit: (event) => events.push(event),
       signal,
       moveOptions: { ...defaultMoveOptions, ...options },
       atomic: { dialect: 'valkey', mayFallBack: options.engine !== 'atomic' },
       joinTimeoutMs: 2000,
-    };
+    });
     return { events, context };
   }
 

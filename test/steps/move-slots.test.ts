@@ -11,6 +11,7 @@ import type { TribEvent } from '../../src/runtime/events.ts';
 import { Pace } from '../../src/runtime/pace.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 
 let cluster: FakeCluster | undefined;
 let pool: ClientPool | undefined;
@@ -48,14 +49,12 @@ function running(options: Partial<MoveOptions> = {}, signal?: AbortSignal): Runn
   const events: TribEvent[] = [];
   pool?.close();
   pool = new ClientPool({ ...defaultClientOptions, patienceMs: 3000 }, systemClock);
-  const context: StepContext = {
-    pool,
-    clock: systemClock,
+  const context: StepContext = stepContext(pool, {
     emit: (event) => events.push(event),
     signal,
     moveOptions: { ...defaultMoveOptions, timeoutMs: 1000, ...options },
     joinTimeoutMs: 300,
-  };
+  });
   return { events, context };
 }
 

@@ -2,10 +2,10 @@ import { afterEach, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { bulk } from '../../src/protocol/resp/encode.ts';
 import { untilReplicasKnow } from '../../src/steps/move-slots/set-slot.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 
 const [sourceId, targetId, replicaId] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [
   string,
@@ -54,10 +54,7 @@ async function take(
     { step, target: pool.at(step.target), targetInfo: new Map([['redis_version', '8.0.6']]) },
     [5],
     silent,
-    {
-      ...{ pool, clock: systemClock, emit: () => {}, signal: undefined },
-      ...{ moveOptions: defaultMoveOptions, joinTimeoutMs: 1000 },
-    },
+    stepContext(pool),
   );
   return { asked, met: target.requests.some((request) => request.startsWith('CLUSTER MEET')) };
 }

@@ -3,10 +3,11 @@ import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { countSlots } from '../../src/cluster/topology.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { defaultMoveOptions, type NodeRef } from '../../src/plan/plan.ts';
+import type { NodeRef } from '../../src/plan/plan.ts';
 import type { NodeLine } from '../../src/protocol/text/nodes.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 import { linesAt } from '../helpers/faults/plans-under-failover.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
@@ -56,10 +57,7 @@ describeOn(['redis-server', 'valkey-8', 'bundled'], (engine) => {
       slots: [{ first: 0, last: 19 }],
       formerIds: [former.id],
     };
-    const outcome = await moveSlots(step, {
-      ...{ pool, clock: systemClock, emit: () => {}, signal: undefined },
-      ...{ moveOptions: defaultMoveOptions, joinTimeoutMs: 20_000 },
-    });
+    const outcome = await moveSlots(step, stepContext(pool, { joinTimeoutMs: 20_000 }));
     expect(outcome).toBe('done');
     for (const { port } of [source, promoted]) {
       await until(async () => ownerOf(0, await linesAt(port)).id === promoted.id, 'the new owner');

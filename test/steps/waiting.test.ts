@@ -2,12 +2,13 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { defaultMoveOptions, type NodeRef } from '../../src/plan/plan.ts';
+import type { NodeRef } from '../../src/plan/plan.ts';
 import type { StepContext } from '../../src/runtime/context.ts';
 import { Interrupted } from '../../src/runtime/context.ts';
 import { waitAgreement } from '../../src/steps/waits/wait-agreement.ts';
 import { waitServing } from '../../src/steps/waits/wait-serving.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { stepContext } from '../helpers/fakes/step-context.ts';
 
 const id = 'a'.repeat(40);
 let server: ScriptedServer | undefined;
@@ -31,14 +32,7 @@ async function nodeThat(state: (asked: number) => string): Promise<{ ref: NodeRe
   pool = new ClientPool(defaultClientOptions, systemClock);
   return {
     ref: { id, address: server.address, busPort: 0 },
-    context: {
-      pool,
-      clock: systemClock,
-      emit: () => {},
-      signal: undefined,
-      moveOptions: defaultMoveOptions,
-      joinTimeoutMs: 5000,
-    },
+    context: stepContext(pool, { joinTimeoutMs: 5000 }),
   };
 }
 

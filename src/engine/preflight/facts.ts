@@ -1,9 +1,11 @@
 /** Defines the facts that the rules of the preflight judge, and the form of a rule. */
+
 import type { Users } from '../../cluster/acl-users.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
+import type { Way } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -47,20 +49,6 @@ export interface Server {
   /** The code of each function library by name. */
   readonly libraries: ReadonlyMap<string, string> | 'unsupported' | 'unknown';
 }
-
-/**
- * How a node comes to hold keys. "migrate" and "atomic": with their slots. "replicate": it becomes a replica.
- * "take-over": it becomes a replica, then the master. "promote": it is a replica and becomes the master.
- */
-export type Way =
-  | 'migrate'
-  | 'atomic'
-  | 'import'
-  | 'restore'
-  | 'sync'
-  | 'replicate'
-  | 'take-over'
-  | 'promote';
 
 /** Keys that one step gives to one node. */
 export interface Route {

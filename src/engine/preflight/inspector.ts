@@ -7,7 +7,8 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { End } from '../../plan/steps/step-kind.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
@@ -27,7 +28,7 @@ import { findMismatches } from './mismatches.ts';
 import { probeRights } from './probe-rights.ts';
 import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
-import { type End, type PlannedRoute, routesOf } from './routes.ts';
+import { type PlannedRoute, routesOf } from './routes.ts';
 
 /** Keys are measured again if the data of their source has grown by this factor, and by more than a few buffers. */
 const outdatedGrowth = 1.05;
@@ -61,10 +62,11 @@ export class Inspector {
       id === '' || joining.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
-      for (const [address, id] of plan.steps.flatMap(externalSourcesOf))
-        external.set(formatAddress(address), await serverOfPlan(sources, address, id));
       const dialect = await chooseDialect(present, topology, pool);
       const planned = routesOf(present, topology, dialect === undefined ? 'migrate' : 'atomic');
+      for (const { source } of planned)
+        if (source?.id === '' && !external.has(nameOf(source)))
+          external.set(nameOf(source), await serverOfPlan(sources, source.address, source.externalId));
       const routes = await askRoutes(planned, answers, connect);
       for (const { id, address, info } of serversOf(routes))
         connect({ id, address }).allowance.limit = spareConnections(info);
@@ -167,12 +169,4 @@ async function askDenials(needs: readonly Need[], connect: Connect): Promise<Den
 
 function nameOf({ id, address }: End): string {
   return id || formatAddress(address);
-}
-
-/** The servers outside the cluster from which a step takes keys, with their IDs. */
-function externalSourcesOf(step: Step): [Address, string | undefined][] {
-  if (step.kind === 'import-keys') return [[step.source, step.sourceId]];
-  return step.kind === 'sync-keys'
-    ? step.sourceMasters.map((address, at) => [address, step.sourceIds?.[at]])
-    : [];
 }

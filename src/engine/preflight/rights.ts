@@ -1,15 +1,13 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
-import { nodeById, type Topology } from '../../cluster/topology.ts';
-import type { Plan, Step } from '../../plan/plan.ts';
+
+import type { Topology } from '../../cluster/topology.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
 import type { Denial, Flow, Objection, Purpose, Rule } from './facts.ts';
 
-/** Commands that one server must allow, named as in ACL rules. */
-export interface Need {
-  readonly node: { readonly id: string; readonly address: Address };
-  readonly commands: readonly string[];
+export interface Need extends Right {
   /** Keys for which it must allow them. */
   readonly keys?: readonly Buffer[];
   /** Set if the plan can do without them. */
@@ -31,85 +29,11 @@ export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topolo
       ...optional(ofMigrate, 'fallback'),
     ];
   };
-  return [...steps.flatMap((step) => needsOfStep(step, topology)), ...flows.flatMap(needsOfEngines)];
+  return [...steps.flatMap((step) => kindOf(step).rights(step, topology)), ...flows.flatMap(needsOfEngines)];
 }
 
 function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {
   return needs.map((need) => ({ ...need, onlyFor }));
-}
-
-function needsOfStep(step: Step, topology: Topology): Need[] {
-  const on = (nodes: readonly Need['node'][], ...commands: string[]): Need[] =>
-    nodes.map((node) => ({ node, commands }));
-  const nodes = kindOf(step).needs(step, topology);
-  switch (step.kind) {
-    case 'assign-slots':
-      return on(nodes, 'cluster|addslots');
-    case 'activate-masters':
-      return [
-        ...on(nodes, 'cluster|replicate'),
-        ...on(
-          step.masters.map(({ node }) => node),
-          'cluster|failover',
-        ),
-      ];
-    case 'set-config-epoch':
-      return on(nodes, 'cluster|set-config-epoch');
-    case 'meet':
-    case 'join':
-    case 'reconnect':
-      return on(nodes, 'cluster|meet');
-    case 'replicate':
-      return on([step.node], 'cluster|replicate');
-    case 'take-over':
-      return on([step.node], 'cluster|replicate', 'cluster|failover');
-    case 'failover':
-      return on(nodes, 'cluster|failover');
-    case 'fail-back':
-      return on(
-        [step.node, ...step.replicas].flatMap(({ id }) => nodeById(topology, id) ?? []),
-        'cluster|failover',
-      );
-    case 'forget':
-      return on(step.nodes, 'cluster|forget');
-    case 'release':
-    case 'reset':
-      return on([step.node], 'cluster|reset');
-    case 'replica-failover':
-      return on(step.nodes, 'config|set');
-    case 'replica-migration':
-      return on([step.node], 'config|set');
-    case 'cancel-migration':
-      return on(nodes, 'cluster|migration');
-    case 'copy-libraries':
-    case 'load-functions':
-      return on(nodes, 'function|load');
-    case 'adopt':
-      return on(
-        [step.node],
-        setSlot,
-        'cluster|failover',
-        'cluster|meet',
-        'cluster|addslots',
-        'cluster|delslots',
-        'cluster|bumpepoch',
-      );
-    case 'take-slots':
-      return [
-        ...on(nodes, setSlot),
-        ...on([step.node], 'cluster|addslots', 'cluster|delslots', 'cluster|bumpepoch'),
-      ];
-    case 'drop-claim':
-      return [...on(nodes, setSlot), ...on([step.node], 'cluster|delslots')];
-    case 'roll-back':
-      return on([step.target], 'cluster|delslots');
-    case 'open-slots':
-    case 'close-slots':
-    case 'close-on-replica':
-      return on(nodes, setSlot);
-    default:
-      return [];
-  }
 }
 
 function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] {
@@ -146,7 +70,9 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
     }
     case 'restore':
       return on(target, 'restore');
-    default:
+    case 'replicate':
+    case 'take-over':
+    case 'promote':
       return [];
   }
 }

@@ -16,7 +16,7 @@ import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { channel } from '../../runtime/channel.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import { type OperationOptions, stepContext, type Tools } from '../../runtime/options.ts';
+import { accessOf, type OperationOptions, type Tools } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
@@ -78,7 +78,7 @@ async function* surveyFor(
   ];
   const look = async (): Promise<Topology> =>
     withNewcomers(plan, await whenSettled(() => survey(pool, seeds), clock), pool);
-  const context = stepContext(tools, options, plan);
+  const context = accessOf(tools, options);
   return yield* channel((emit) => surveyAfterElections(look, plan.steps, plan, { ...context, emit }));
 }
 

@@ -25,7 +25,7 @@ import {
   findExternalMigrations,
   noMoves,
 } from '../../runtime/jobs/moves-by-others.ts';
-import { type OperationOptions, type SeededOptions, stepContext, type Tools } from '../../runtime/options.ts';
+import { accessOf, type OperationOptions, type SeededOptions, type Tools } from '../../runtime/options.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
@@ -106,7 +106,7 @@ class Repair {
         return;
       }
       if (isRecovering(look.topology)) {
-        const context = stepContext(this.#tools, this.#options, plan);
+        const context = accessOf(this.#tools, this.#options);
         yield* channel((emit) => untilRecovered(() => this.#survey(), { ...context, emit }));
       }
     }

@@ -5,7 +5,8 @@
  * not. So each master starts as a replica of one of its future replicas, which owns the slots, and is then promoted.
  * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
  */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import * as v from 'valibot';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface ActivateMasters {
   readonly kind: 'activate-masters';
@@ -19,8 +20,20 @@ export interface Activation {
 }
 
 export const activateMastersKind: StepKind<ActivateMasters> = {
+  schema: ({ node }) => ({ masters: v.array(v.object({ node, through: node })) }),
   describe: ({ masters }) =>
     `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
   needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
   whyNot: () => [],
+  rights: ({ masters }) =>
+    masters.flatMap(({ node, through }) => [
+      ...on([node, through], 'cluster|replicate'),
+      ...on([node], 'cluster|failover'),
+    ]),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

@@ -2,7 +2,7 @@
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface Adopt {
   readonly kind: 'adopt';
@@ -14,6 +14,7 @@ export interface Adopt {
 }
 
 export const adoptKind: StepKind<Adopt> = {
+  schema: ({ node, nodes, slots }) => ({ node, slots, members: nodes }),
   describe: ({ node, slots }) =>
     `make ${nameOfRef(node)} the master of slots ${formatRanges(slots, ',')}, with the keys that it has`,
   // The cluster may not list the node yet.
@@ -27,4 +28,20 @@ export const adoptKind: StepKind<Adopt> = {
       )
       .map((master) => `${nameOfNode(master)} serves some of the slots ${formatRanges(slots, ',')} now.`);
   },
+  rights: ({ node }) =>
+    on(
+      [node],
+      'cluster|setslot',
+      'cluster|failover',
+      'cluster|meet',
+      'cluster|addslots',
+      'cluster|delslots',
+      'cluster|bumpepoch',
+    ),
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };

@@ -1,7 +1,8 @@
 /** Plans the step that assigns unassigned slots to a node. */
+import * as v from 'valibot';
 import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface AssignSlots {
   readonly kind: 'assign-slots';
@@ -12,9 +13,10 @@ export interface AssignSlots {
 }
 
 export const assignSlotsKind: StepKind<AssignSlots> = {
+  schema: ({ node, slots }) => ({ node, slots, through: v.optional(node) }),
   describe: ({ node, slots, through }) =>
     `assign slots ${formatRanges(slots, ',')} to ${through ? `${nameOfRef(through)}, until ${nameOfRef(node)} takes over` : nameOfRef(node)}`,
-  needs: ({ node, through }) => (through === undefined ? [node] : [node, through]),
+  needs: holdersOf,
   whyNot({ node, slots, through }, topology) {
     const owners = slotOwners(topology);
     const taken = [...SlotSet.fromRanges(slots)].filter(
@@ -24,4 +26,15 @@ export const assignSlotsKind: StepKind<AssignSlots> = {
     const names = new Set(taken.flatMap((slot) => owners[slot] ?? []).map(nameOfNode));
     return [`Slots ${formatRanges(rangesOf(taken), ',')} belong to ${[...names].join(', ')} now.`];
   },
+  rights: (step) => on(holdersOf(step), 'cluster|addslots'),
+  routes: none,
+  changes: (step) => idsOf(holdersOf(step)),
+  discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };
+
+function holdersOf({ node, through }: AssignSlots): NodeRef[] {
+  return through === undefined ? [node] : [node, through];
+}

@@ -2,7 +2,7 @@
 import { failedMigrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, refTo, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, none, notShown, on, refTo, type StepKind } from './step-kind.ts';
 
 export interface CancelMigration {
   readonly kind: 'cancel-migration';
@@ -24,8 +24,16 @@ export function cancelFailedMigrations(topology: Topology, leave = new SlotSet()
 }
 
 export const cancelMigrationKind: StepKind<CancelMigration> = {
+  schema: ({ nodes, slots, text }) => ({ id: text, nodes, slots }),
   describe: ({ nodes, slots }) =>
     `cancel the failed migration of slots ${formatRanges(slots, ',')} on ${nodes.map(nameOfRef).join(' and ')}`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
+  rights: ({ nodes }) => on(nodes, 'cluster|migration'),
+  routes: none,
+  changes: ({ nodes }) => idsOf(nodes),
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

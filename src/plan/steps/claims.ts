@@ -2,10 +2,11 @@
  * Plans the steps that settle the owner of slots: a master takes unassigned slots, drops a claim that another master
  * has too, and other nodes are notified.
  */
+import * as v from 'valibot';
 import { nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { notMaster, ownedByOthers } from './open-slots.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 /** The node claims unassigned slots with an epoch that wins. */
 export interface TakeSlots {
@@ -36,29 +37,56 @@ export interface AnnounceSlots {
 }
 
 export const takeSlotsKind: StepKind<TakeSlots> = {
+  schema: ({ node, slots }) => ({ node, slots, target: v.optional(node) }),
   describe: ({ node, slots, target }) =>
     `assign the unassigned slots ${formatRanges(slots, ',')} to ${nameOfRef(node)}${target === undefined ? '' : `, migrating to ${nameOfRef(target)}`}`,
-  needs: ({ node, target }) => (target === undefined ? [node] : [node, target]),
-  whyNot: ({ node, slots, target }, topology) => [
-    ...notMaster(nodeById(topology, node.id)),
-    ...ownedByOthers(
-      SlotSet.fromRanges(slots),
-      target === undefined ? [node] : [node, target],
-      slotOwners(topology),
-    ),
+  needs: endsOf,
+  whyNot: (step, topology) => [
+    ...notMaster(nodeById(topology, step.node.id)),
+    ...ownedByOthers(SlotSet.fromRanges(step.slots), endsOf(step), slotOwners(topology)),
   ],
+  rights: (step) => [
+    ...on(endsOf(step), 'cluster|setslot'),
+    ...on([step.node], 'cluster|addslots', 'cluster|delslots', 'cluster|bumpepoch'),
+  ],
+  routes: none,
+  changes: (step) => idsOf(endsOf(step)),
+  discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
 
 export const dropClaimKind: StepKind<DropClaim> = {
+  schema: ({ node, slots, flag }) => ({ node, owner: node, slots, opens: flag }),
   describe: ({ node, owner, slots }) =>
     `drop the claim of ${nameOfRef(node)} to slots ${formatRanges(slots, ',')}, which belong to ${nameOfRef(owner)}`,
   needs: ({ node, owner }) => [node, owner],
   whyNot: () => [],
+  rights: ({ node, owner }) => [...on([node, owner], 'cluster|setslot'), ...on([node], 'cluster|delslots')],
+  routes: none,
+  changes: ({ node, owner }) => [node.id, owner.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
 
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
+  schema: ({ node, nodes, slots }) => ({ owner: node, slots, nodes }),
   describe: ({ owner, slots, nodes }) =>
     `notify ${nodes.map(nameOfRef).join(', ')} that slots ${formatRanges(slots, ',')} belong to ${nameOfRef(owner)}`,
   needs: ({ owner }) => [owner],
   whyNot: () => [],
+  rights: none,
+  routes: none,
+  changes: ({ owner }) => [owner.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
+
+function endsOf({ node, target }: TakeSlots): NodeRef[] {
+  return target === undefined ? [node] : [node, target];
+}

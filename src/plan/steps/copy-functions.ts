@@ -1,6 +1,7 @@
 /** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
+import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface CopyFunctions {
   readonly kind: 'copy-functions';
@@ -9,10 +10,18 @@ export interface CopyFunctions {
 }
 
 export const copyFunctionsKind: StepKind<CopyFunctions> = {
+  schema: ({ node }) => ({ source: node, target: node }),
   describe: ({ source, target }) =>
     `copy functions, if any, from ${nameOfRef(source)} to ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
   whyNot: () => [],
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
 };
 
@@ -28,9 +37,24 @@ export interface CopyLibraries {
 }
 
 export const copyLibrariesKind: StepKind<CopyLibraries> = {
+  schema: ({ address, node, text, texts, flag }) => ({
+    source: address,
+    sourceId: v.optional(text),
+    isExternal: flag,
+    target: node,
+    libraries: texts,
+  }),
   describe: ({ source, target, libraries }) =>
     `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
   needs: ({ target }) => [target],
   whyNot: () => [],
+  rights: ({ target }) => on([target], 'function|load'),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
+  isAuxiliary: true,
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
 };

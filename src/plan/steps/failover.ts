@@ -1,6 +1,7 @@
 /** Plans the steps that promote a replica. */
+import * as v from 'valibot';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /**
  * "manual": with the master's cooperation, without losing writes; "force": without the master; "takeover": without a
@@ -27,6 +28,7 @@ export interface TakeOver {
 }
 
 export const failoverKind: StepKind<Failover> = {
+  schema: ({ node }) => ({ replica: node, master: node, way: v.picklist(failoverWays) }),
   describe: ({ replica, master, way }) =>
     `promote ${nameOfRef(replica)} to replace its master ${nameOfRef(master)}${way === 'manual' ? '' : ` (${way})`}`,
   // The master may be unreachable: --force is for that case.
@@ -36,6 +38,17 @@ export const failoverKind: StepKind<Failover> = {
     if (found?.masterId === undefined || found.masterId === master.id) return [];
     return [`${nameOfNode(found)} is a replica of another master now.`];
   },
+  rights: ({ replica }) => on([replica], 'cluster|failover'),
+  routes: ({ replica, master }, topology) =>
+    nodeById(topology, replica.id)?.masterId === undefined
+      ? []
+      : [{ way: 'promote', source: master, target: replica }],
+  // Failovers conflict with nothing: plans follow them.
+  changes: none,
+  discards: ({ replica, way }) => [{ by: 'promotion', id: replica.id, isHandedOver: way === 'manual' }],
+  predict: ({ replica, master }, roles) => roles.promote(replica.id, master.id),
+  isDone: ({ replica }, { topology }) => nodeById(topology, replica.id)?.role === 'master',
+  runs: 'together',
   follow(step, masterNow) {
     // The other ways are for an unreachable master, and do not wait for an election.
     if (step.way !== 'manual') return step;
@@ -45,6 +58,7 @@ export const failoverKind: StepKind<Failover> = {
 };
 
 export const takeOverKind: StepKind<TakeOver> = {
+  schema: ({ node }) => ({ node, master: node }),
   describe: ({ node, master }) =>
     `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}, wait until it is synchronized, then promote it`,
   needs: ({ node, master }, topology) => (hasTakenOver(topology, node.id) ? [] : [node, master]),
@@ -56,6 +70,13 @@ export const takeOverKind: StepKind<TakeOver> = {
     const bothServe = hasTakenOver(topology, node.id) && old?.role === 'master' && old.slotCount > 0;
     return bothServe ? [`${nameOfRef(node)} and ${nameOfRef(master)} both have slots now.`] : [];
   },
+  rights: ({ node }) => on([node], 'cluster|replicate', 'cluster|failover'),
+  routes: ({ node, master }) => [{ way: 'take-over', source: master, target: node }],
+  changes: ({ node, master }) => [node.id, master.id],
+  discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
+  predict: ({ node, master }, roles) => roles.promote(node.id, master.id),
+  isDone: notShown,
+  runs: 'together',
   follow(step, masterNow) {
     const master = masterNow(step.master);
     return master.id === step.node.id ? step : { ...step, master };

@@ -1,6 +1,7 @@
 /** Plans the step that makes all other nodes forget one. */
+import * as v from 'valibot';
 import { nameOfNode, nodeById } from '../../cluster/topology.ts';
-import { isBlank, type NodeRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Forget {
   readonly kind: 'forget';
@@ -15,6 +16,7 @@ export interface Forget {
 }
 
 export const forgetKind: StepKind<Forget> = {
+  schema: ({ nodes, text, flag }) => ({ id: text, name: text, nodes, superseded: v.optional(flag) }),
   describe: ({ name, nodes }) =>
     `make the ${nodes.length === 1 ? 'other node' : `${nodes.length} other nodes`} forget ${name}`,
   // Nodes that are unreachable or have left need not forget it.
@@ -25,4 +27,11 @@ export const forgetKind: StepKind<Forget> = {
     const keys = node.view?.keyCount ?? 0;
     return node.slotCount === 0 && keys > 0 ? [`${nameOfNode(node)} contains ${keys} keys now.`] : [];
   },
+  rights: ({ nodes }) => on(nodes, 'cluster|forget'),
+  routes: none,
+  changes: ({ id }) => [id],
+  discards: none,
+  predict: ({ id }, roles) => roles.remove(id),
+  isDone: notShown,
+  runs: 'together',
 };

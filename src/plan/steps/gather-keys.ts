@@ -2,7 +2,7 @@
 import { nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { notMaster } from './open-slots.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
 
 export interface GatherKeys {
   readonly kind: 'gather-keys';
@@ -14,8 +14,16 @@ export interface GatherKeys {
 }
 
 export const gatherKeysKind: StepKind<GatherKeys> = {
+  schema: ({ node, slots }) => ({ source: node, target: node, slots }),
   describe: ({ source, target, slots }) =>
     `move misplaced keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to their owner ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
+  rights: none,
+  routes: ({ source, target }) => [{ way: 'migrate', source, target }],
+  changes: ({ source, target }) => [source.id, target.id],
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'paired',
 };

@@ -1,6 +1,9 @@
 /** Plans the step that imports keys from a server outside the cluster. */
+
+import * as v from 'valibot';
+import { slotHolders } from '../../cluster/topology.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { NodeRef, StepKind } from './step-kind.ts';
+import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
 export interface ImportKeys {
   readonly kind: 'import-keys';
@@ -24,10 +27,30 @@ export function databasesOfStep({ databases = [0] }: Pick<ImportKeys, 'databases
 }
 
 export const importKeysKind: StepKind<ImportKeys> = {
+  schema: ({ address, nodes, text, flag, count }) => ({
+    source: address,
+    sourceId: v.optional(text),
+    masters: nodes,
+    copy: flag,
+    keys: count,
+    databases: v.optional(v.array(count)),
+  }),
   describe: ({ source, copy, keys, masters, databases }) => {
     const place = databases === undefined ? '' : ` of databases ${databases.join(', ')}`;
     return `${copy ? 'copy' : 'move'} ${keys} keys${place} from ${formatAddress(source)} to ${masters.length} masters`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
+  rights: none,
+  routes: ({ source, sourceId }, topology) =>
+    slotHolders(topology).map((target) => ({
+      way: 'import',
+      source: { id: '', address: source, externalId: sourceId },
+      target,
+    })),
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

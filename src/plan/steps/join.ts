@@ -1,7 +1,7 @@
 /** Plans the step that adds a new node to a running cluster. */
 import { isSettled } from '../../cluster/merge.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 
 /** Connects the node with the members, which already know each other. */
 export interface Join {
@@ -11,6 +11,7 @@ export interface Join {
 }
 
 export const joinKind: StepKind<Join> = {
+  schema: ({ node, nodes }) => ({ node, members: nodes }),
   describe: ({ node, members }) =>
     `connect ${nameOfRef(node)} to the ${members.length} nodes of the cluster, and wait until all know each other`,
   // A member that has left need not know the new node.
@@ -26,6 +27,13 @@ export const joinKind: StepKind<Join> = {
       return [`${nameOfNode(found)} has joined another cluster since.`];
     return keys > 0 ? [`${nameOfNode(found)} contains ${keys} keys now.`] : [];
   },
+  rights: ({ node }) => on([node], 'cluster|meet'),
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: () => [{ by: 'meeting', reconnects: false }],
+  predict: ({ node }, roles) => roles.add(node),
+  isDone: ({ node }, { topology }) => topology.nodes.length > 1 && nodeById(topology, node.id) !== undefined,
+  runs: 'together',
 };
 
 function idsKnownTo(topology: Topology, members: readonly NodeRef[]): Set<string> {

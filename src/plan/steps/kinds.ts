@@ -31,7 +31,7 @@ import { waitReplicaSyncKind } from './wait-replica-sync.ts';
 import { waitAgreementKind, waitServingKind } from './waits.ts';
 
 /** By the `kind` of their steps. */
-const stepKinds = {
+export const stepKinds = {
   'assign-slots': assignSlotsKind,
   'activate-masters': activateMastersKind,
   'set-config-epoch': setConfigEpochKind,
@@ -85,6 +85,13 @@ export type StepOf<Kind extends Step['kind']> = Extract<Step, { readonly kind: K
 export function kindOf<S extends Step>({ kind }: S): StepKind<S> {
   // The table pairs each kind with its definition; TypeScript cannot follow that through a union.
   return stepKinds[kind] as unknown as StepKind<S>;
+}
+
+export function stepsOf<Kind extends Step['kind']>(
+  { steps }: { readonly steps: readonly Step[] },
+  kind: Kind,
+): StepOf<Kind>[] {
+  return steps.filter((step): step is StepOf<Kind> => step.kind === kind);
 }
 
 /** Describes a step to an operator. */

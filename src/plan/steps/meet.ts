@@ -1,5 +1,5 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** Connects every node with every other. */
 export interface Meet {
@@ -13,13 +13,30 @@ export interface WaitJoined {
 }
 
 export const meetKind: StepKind<Meet> = {
+  schema: ({ nodes }) => ({ nodes }),
   describe: ({ nodes }) => `connect ${nodes.map(nameOfRef).join(', ')} to each other`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
+  rights: ({ nodes }) => on(nodes, 'cluster|meet'),
+  routes: none,
+  changes: none,
+  discards: () => [{ by: 'meeting', reconnects: false }],
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };
 
 export const waitJoinedKind: StepKind<WaitJoined> = {
+  schema: ({ nodes }) => ({ nodes }),
   describe: ({ nodes }) => `wait until all ${nodes.length} nodes know each other`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
+  isAuxiliary: true,
 };

@@ -1,7 +1,8 @@
 /** Plans the step that moves slots with their keys between two masters. */
+import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, refTo, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface MoveSlots {
   readonly kind: 'move-slots';
@@ -25,10 +26,11 @@ export function moveStep({ source, target, slots }: Transfer): MoveSlots {
 }
 
 export const moveSlotsKind: StepKind<MoveSlots> = {
+  schema: ({ node, slots, texts }) => ({ source: node, target: node, slots, formerIds: v.optional(texts) }),
   describe: ({ source, target, slots }) =>
     `move slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to ${nameOfRef(target)}`,
   // A source without slots may have left the cluster.
-  needs: (step, topology) => (isDone(step, topology) ? [] : [step.source, step.target]),
+  needs: (step, topology) => (hasMoved(step, topology) ? [] : [step.source, step.target]),
   whyNot({ source, target, slots }, topology) {
     const owners = slotOwners(topology);
     const foreign = [...SlotSet.fromRanges(slots)].filter((slot) => {
@@ -43,6 +45,13 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
     if (taker?.role === 'replica') reasons.push(`${nameOfNode(taker)} is no longer a master.`);
     return reasons;
   },
+  rights: none,
+  routes: ({ source, target }) => [{ way: 'either engine', source, target }],
+  changes: (step, topology) => (hasMoved(step, topology) ? [] : [step.source.id, step.target.id]),
+  discards: none,
+  predict: ({ slots, source, target }, roles) => roles.move(slots, source.id, target.id),
+  isDone: (step, evidence) => ownsAll(step, evidence.topology) && slotsAreSettled(step, evidence),
+  runs: 'paired',
   follow(step, masterNow) {
     const [source, target] = [masterNow(step.source), masterNow(step.target)];
     if (source.id === target.id) return undefined;
@@ -54,12 +63,16 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
 };
 
 /** True if the target owns every slot, and none of them is open. */
-function isDone({ source, target, slots }: MoveSlots, topology: Topology): boolean {
-  const wanted = SlotSet.fromRanges(slots);
+function hasMoved(step: MoveSlots, topology: Topology): boolean {
+  const wanted = SlotSet.fromRanges(step.slots);
+  const [giver, taker] = [step.source, step.target].map(({ id }) => nodeById(topology, id));
+  const open = [...(giver?.migrating ?? []), ...(taker?.importing ?? [])];
+  return ownsAll(step, topology) && !open.some(({ slot }) => wanted.has(slot));
+}
+
+function ownsAll({ target, slots }: MoveSlots, topology: Topology): boolean {
   const owned = SlotSet.fromRanges(nodeById(topology, target.id)?.slots ?? []);
-  const giver = nodeById(topology, source.id);
-  const open = [...(giver?.migrating ?? []), ...(nodeById(topology, target.id)?.importing ?? [])];
-  return [...wanted].every((slot) => owned.has(slot)) && !open.some(({ slot }) => wanted.has(slot));
+  return [...SlotSet.fromRanges(slots)].every((slot) => owned.has(slot));
 }
 
 function ownersOf(slots: readonly number[], owners: readonly (ClusterNode | undefined)[]): string {

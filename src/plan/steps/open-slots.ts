@@ -1,7 +1,8 @@
 /** Plans the steps that open slots between two masters, and close slots on one. */
+import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 /** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
 export interface OpenSlots {
@@ -31,25 +32,54 @@ export interface CloseOnReplica {
 }
 
 export const openSlotsKind: StepKind<OpenSlots> = {
+  schema: ({ node, slots }) => ({ source: node, target: node, slots }),
   describe: ({ source, target, slots }) =>
     `open slots ${formatRanges(slots, ',')}: migrating on ${nameOfRef(source)}, importing on ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
   // A source that has given up its last slot may have become a replica.
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
+  rights: ({ source, target }) => on([source, target], 'cluster|setslot'),
+  routes: none,
+  changes: ({ source, target }) => [source.id, target.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
 
 export const closeSlotsKind: StepKind<CloseSlots> = {
+  schema: ({ node, slots, text }) => ({
+    node,
+    state: v.picklist(['migrating', 'importing']),
+    otherId: text,
+    slots,
+  }),
   describe: ({ node, state, slots }) =>
     `clear the ${state} state of slots ${formatRanges(slots, ',')} on ${nameOfRef(node)}`,
   needs: ({ node }) => [node],
   whyNot: () => [],
+  rights: ({ node }) => on([node], 'cluster|setslot'),
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
 
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
+  schema: ({ node, slots }) => ({ replica: node, master: node, slots }),
   describe: ({ replica, master, slots }) =>
     `close slots ${formatRanges(slots, ',')} on replica ${nameOfRef(replica)}, as on its master ${nameOfRef(master)}`,
   needs: ({ master }) => [master],
   whyNot: () => [],
+  rights: ({ master }) => on([master], 'cluster|setslot'),
+  routes: none,
+  changes: ({ master }) => [master.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  runs: 'together',
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */

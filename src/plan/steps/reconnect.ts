@@ -1,5 +1,6 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import * as v from 'valibot';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Reconnect {
   readonly kind: 'reconnect';
@@ -10,8 +11,16 @@ export interface Reconnect {
 }
 
 export const reconnectKind: StepKind<Reconnect> = {
+  schema: ({ nodes, flag }) => ({ nodes, forgotten: v.optional(flag) }),
   describe: ({ nodes, forgotten }) =>
     `reconnect ${nodes.map(nameOfRef).join(', ')}${forgotten ? '' : ' at their new addresses'}, masters first, and wait until all are connected`,
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
+  rights: ({ nodes }) => on(nodes, 'cluster|meet'),
+  routes: none,
+  changes: none,
+  discards: () => [{ by: 'meeting', reconnects: true }],
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

@@ -1,5 +1,5 @@
 /** Plans the step that turns a replica into a master without slots. */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** The replica discards its data, which its master keeps. */
 export interface Release {
@@ -10,7 +10,15 @@ export interface Release {
 }
 
 export const releaseKind: StepKind<Release> = {
+  schema: ({ node, nodes }) => ({ node, members: nodes }),
   describe: ({ node }) => `make the replica ${nameOfRef(node)} a master without slots`,
   needs: ({ node }) => [node],
   whyNot: () => [],
+  rights: ({ node }) => on([node], 'cluster|reset', 'cluster|meet'),
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
+  predict: ({ node }, roles) => roles.setMaster(node.id, undefined),
+  isDone: notShown,
+  runs: 'together',
 };

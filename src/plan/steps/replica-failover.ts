@@ -2,7 +2,7 @@
  * Plans the step that keeps nodes from being elected while they lack their master's data. It sets the directive
  * cluster-replica-no-failover.
  */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface ReplicaFailover {
   readonly kind: 'replica-failover';
@@ -12,6 +12,7 @@ export interface ReplicaFailover {
 }
 
 export const replicaFailoverKind: StepKind<ReplicaFailover> = {
+  schema: ({ nodes, flag }) => ({ nodes, allow: flag }),
   describe({ nodes, allow }) {
     const names = nodes.map(nameOfRef).join(', ');
     return allow
@@ -21,4 +22,11 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],
   whyNot: () => [],
+  rights: ({ nodes }) => on(nodes, 'config|set'),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

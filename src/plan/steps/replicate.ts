@@ -1,6 +1,7 @@
 /** Plans the step that makes a node a replica. */
-import { nameOfNode, nodeById } from '../../cluster/topology.ts';
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import * as v from 'valibot';
+import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 
 export interface Replicate {
   readonly kind: 'replicate';
@@ -15,6 +16,13 @@ export interface Replicate {
 }
 
 export const replicateKind: StepKind<Replicate> = {
+  schema: ({ node, text, texts, flag }) => ({
+    node,
+    master: node,
+    formerMasterId: v.optional(text, ''),
+    passingMasterIds: v.optional(texts),
+    drainedBefore: v.optional(flag),
+  }),
   describe: ({ node, master }) => `make ${nameOfRef(node)} a replica of ${nameOfRef(master)}`,
   needs: ({ node, master }) => [node, master],
   whyNot({ node, master, formerMasterId, passingMasterIds = [], drainedBefore = false }, topology) {
@@ -30,8 +38,20 @@ export const replicateKind: StepKind<Replicate> = {
     const used = found.masterId === undefined && (found.slotCount > 0 || (found.view?.keyCount ?? 0) > 0);
     return used ? [`${nameOfNode(found)} has slots or keys now, so it cannot become a replica.`] : [];
   },
+  rights: ({ node }) => on([node], 'cluster|replicate'),
+  routes: (step, topology) =>
+    follows(step, topology) ? [] : [{ way: 'replicate', source: step.master, target: step.node }],
+  changes: ({ node }) => [node.id],
+  discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
+  predict: ({ node, master }, roles) => roles.setMaster(node.id, master.id),
+  isDone: (step, { topology }) => follows(step, topology),
+  runs: 'together',
   follow(step, masterNow) {
     const master = masterNow(step.master);
     return master.id === step.node.id ? undefined : { ...step, master };
   },
 };
+
+function follows({ node, master }: Replicate, topology: Topology): boolean {
+  return nodeById(topology, node.id)?.masterId === master.id;
+}

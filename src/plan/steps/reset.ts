@@ -1,5 +1,5 @@
 /** Plans the step that resets a node which has left the cluster. */
-import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Reset {
   readonly kind: 'reset';
@@ -7,8 +7,16 @@ export interface Reset {
 }
 
 export const resetKind: StepKind<Reset> = {
+  schema: ({ node }) => ({ node }),
   describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET SOFT)`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
   whyNot: () => [],
+  rights: ({ node }) => on([node], 'cluster|reset'),
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

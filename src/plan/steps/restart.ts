@@ -3,7 +3,7 @@
  * roles change while they run. How a node is restarted is never part of a plan.
  */
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 
 export interface Restart {
   readonly kind: 'restart';
@@ -34,16 +34,45 @@ function needs({ node }: Restart | FailBack, topology: Topology): NodeRef[] {
 }
 
 export const restartKind: StepKind<Restart> = {
+  schema: ({ node, text, flag, count }) => ({
+    node,
+    runId: text,
+    keys: count,
+    handsOver: flag,
+    downtime: flag,
+  }),
   describe: ({ node, handsOver, downtime }) =>
     `restart ${nameOfRef(node)}${handsOver ? ' after a replica has taken over' : ''}${downtime ? ', with downtime' : ''}`,
   needs,
   whyNot: () => [],
+  // The step checks the failover itself, when it has chosen the replica.
+  rights: none,
+  routes: none,
+  changes: ({ node }) => [node.id],
+  discards: none,
+  predict: none,
+  isDone: (step, { topology }) => restartedNode(step, topology) !== undefined,
+  runs: 'alone',
 };
 
 export const failBackKind: StepKind<FailBack> = {
+  schema: ({ node, nodes, count }) => ({ node, slot: count, replicas: nodes }),
   describe: ({ node }) => `make ${nameOfRef(node)} a master again`,
   needs,
   whyNot: () => [],
+  rights: ({ node, replicas }, topology) =>
+    on(
+      [node, ...replicas].flatMap(({ id }) => nodeById(topology, id) ?? []),
+      'cluster|failover',
+    ),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  // Until its restart, the node is a master because it has not handed over yet.
+  isDone: ({ node }, { topology, awaitsRestart }) =>
+    !awaitsRestart(node.id) && nodeById(topology, node.id)?.role === 'master',
+  runs: 'alone',
 };
 
 /** The node, if it answers with a new run ID. */

@@ -1,6 +1,11 @@
 /** Plans the steps that restore functions and keys from a backup. */
+
+import * as v from 'valibot';
+import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import type { NodeRef, StepKind } from './step-kind.ts';
+import { integer } from '../../core/schema.ts';
+import type { Entries } from '../field-schemas.ts';
+import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** A verified RDB file. */
 export interface VerifiedFile {
@@ -34,20 +39,50 @@ export interface LoadFunctions {
 }
 
 export const restoreFilesKind: StepKind<RestoreFiles> = {
+  schema: ({ nodes, flag }) => ({ masters: nodes, files: filesSchema(), allDatabases: v.optional(flag) }),
   describe: ({ files, masters }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
     return `restore ${keys} keys of ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
+  rights: none,
+  routes: (_, topology) =>
+    slotHolders(topology).map((target) => ({ way: 'restore', source: undefined, target })),
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };
 
 export const loadFunctionsKind: StepKind<LoadFunctions> = {
+  schema: ({ nodes, texts }) => ({ masters: nodes, files: filesSchema(), libraries: texts }),
   describe: ({ libraries, masters }) =>
     `load the functions of ${libraries.join(', ')} into ${masters.length} masters`,
   needs: ({ masters }) => masters,
   whyNot: () => [],
+  rights: ({ masters }) => on(masters, 'function|load'),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };
+
+function filesSchema(): v.GenericSchema<unknown, VerifiedFile[]> {
+  const [text, count] = [v.string(), integer()];
+  return v.array(
+    v.object({
+      file: text,
+      bytes: count,
+      sha256: text,
+      modifiedMs: count,
+      keys: count,
+    } satisfies Entries<VerifiedFile>),
+  );
+}
 
 /**
  * Code of each library, by name. Throws a TribError ("unsafe") if files contain different libraries of the same name.

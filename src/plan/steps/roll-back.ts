@@ -1,12 +1,13 @@
 /** Plans the step that undoes half-done moves of slots. */
 
+import * as v from 'valibot';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slot-facts.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
 import { takesUnclaimedImports, versionFrom } from '../../protocol/text/server-replies.ts';
 import { notMaster } from './open-slots.ts';
-import { type NodeRef, nameOfRef, refTo, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, on, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface RollBack {
   readonly kind: 'roll-back';
@@ -23,11 +24,20 @@ export interface RollBack {
 }
 
 export const rollBackKind: StepKind<RollBack> = {
+  schema: ({ node, slots, text }) => ({ source: node, target: node, slots, bystanderId: v.optional(text) }),
   describe: ({ source, target, slots }) =>
     `return the keys of slots ${formatRanges(slots, ',')} from ${nameOfRef(source)} to ${nameOfRef(target)}; these slots are not served meanwhile`,
   needs: ({ source, target }) => [source, target],
   whyNot: ({ source, target }, topology) =>
     [source, target].flatMap(({ id }) => notMaster(nodeById(topology, id))),
+  rights: ({ target }) => on([target], 'cluster|delslots'),
+  routes: ({ source, target }) => [{ way: 'migrate', source, target }],
+  changes: ({ source, target }) => [source.id, target.id],
+  discards: none,
+  predict: none,
+  isDone: slotsAreSettled,
+  // It changes the claims of a master that may be the bystander of the next one.
+  runs: 'alone',
 };
 
 /**

@@ -1,5 +1,5 @@
 /** Plans the step that gives a new node a unique config epoch. */
-import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface SetConfigEpoch {
   readonly kind: 'set-config-epoch';
@@ -8,7 +8,15 @@ export interface SetConfigEpoch {
 }
 
 export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
+  schema: ({ node, count }) => ({ node, epoch: count }),
   describe: ({ node, epoch }) => `set the config epoch of ${nameOfRef(node)} to ${epoch}`,
   needs: ({ node }) => [node],
   whyNot: () => [],
+  rights: ({ node }) => on([node], 'cluster|set-config-epoch'),
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

@@ -1,5 +1,5 @@
 /** Plans the step that sets the node timeout of one node. */
-import { isBlank, type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
 
 export interface SetNodeTimeout {
   readonly kind: 'set-node-timeout';
@@ -8,8 +8,17 @@ export interface SetNodeTimeout {
 }
 
 export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
+  schema: ({ node, count }) => ({ node, timeoutMs: count }),
   describe: ({ node, timeoutMs }) => `set cluster-node-timeout of ${nameOfRef(node)} to ${timeoutMs}`,
   // An unreachable node does not prevent the change on the others; it is reported at the end.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
   whyNot: () => [],
+  // A node that refuses is reported, and does not prevent the change on the others.
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

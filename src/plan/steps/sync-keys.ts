@@ -1,7 +1,11 @@
 /** Plans the step that copies a live data set to the cluster and follows its changes. */
+
+import * as v from 'valibot';
+import { slotHolders } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
+import { integer } from '../../core/schema.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { NodeRef, StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
 export const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
 
@@ -40,6 +44,23 @@ const endings: Record<SyncKeys['until'], string> = {
 };
 
 export const syncKeysKind: StepKind<SyncKeys> = {
+  schema: ({ address, nodes, text, texts, flag, count }) => ({
+    source: v.pipe(v.array(address), v.nonEmpty('is empty')),
+    fromMaster: v.optional(text),
+    sourceMasters: v.array(address),
+    sourceIds: v.optional(texts),
+    sourceNames: v.optional(texts),
+    masters: nodes,
+    keys: count,
+    match: v.optional(text),
+    onlyDb0: flag,
+    functions: flag,
+    replaceTarget: flag,
+    readsStream: flag,
+    until: v.picklist(syncEnds),
+    cutoverTimeoutMs: integer(1),
+    stateDir: v.optional(text),
+  }),
   describe: ({ source, masters, keys, match, until }) => {
     const what = match === undefined ? counted(keys, 'key') : `the keys that match ${match}`;
     const from = source.map(formatAddress).join(', ');
@@ -47,4 +68,18 @@ export const syncKeysKind: StepKind<SyncKeys> = {
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
+  rights: none,
+  routes: ({ sourceMasters, sourceIds }, topology) =>
+    sourceMasters.flatMap((address, at) =>
+      slotHolders(topology).map((target) => ({
+        way: 'sync',
+        source: { id: '', address, externalId: sourceIds?.[at] },
+        target,
+      })),
+    ),
+  changes: ({ masters }) => idsOf(masters),
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
 };

@@ -1,5 +1,5 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
-import type { NodeRef, StepKind } from './step-kind.ts';
+import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
@@ -16,15 +16,33 @@ export interface WaitServing {
 }
 
 export const waitAgreementKind: StepKind<WaitAgreement> = {
+  schema: ({ nodes, flag }) => ({ nodes, roles: flag }),
   describe: ({ nodes, roles }) =>
     `wait until all ${nodes.length} nodes agree about slots${roles ? ' and replicas' : ''}`,
   // Nodes that have left need not agree.
   needs: () => [],
   whyNot: () => [],
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
+  isAuxiliary: true,
 };
 
 export const waitServingKind: StepKind<WaitServing> = {
+  schema: ({ nodes }) => ({ nodes }),
   describe: () => 'wait until every master serves clients and every replica is connected',
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
+  isAuxiliary: true,
 };

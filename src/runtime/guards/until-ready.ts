@@ -33,7 +33,7 @@ export async function untilTargetServes(
 
 /** Waits for the replicas of all masters that received keys. The account covers masters that have failed. */
 export async function untilReplicated(context: StepContext): Promise<void> {
-  const results = await Promise.allSettled(context.guards?.all.map((guard) => guard.settle(context)) ?? []);
+  const results = await Promise.allSettled(context.guards.all.map((guard) => guard.settle(context)));
   for (const result of results)
     if (result.status === 'rejected' && !(result.reason instanceof ConnectionLost)) throw result.reason;
 }

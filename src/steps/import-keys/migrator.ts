@@ -144,7 +144,7 @@ export class Migrator {
   /** Returns the keys that did not fit into one MIGRATE. */
   async #sendOnce(source: NodeClient, batch: Batch): Promise<readonly Buffer[]> {
     const { database, keys } = batch;
-    const maxKeys = this.#context.guards?.of(batch.target).maxBatchKeys;
+    const maxKeys = this.#context.guards.of(batch.target).maxBatchKeys;
     const { now, stays } = await this.#guard.fit(keys.slice(0, maxKeys), database);
     if (now.length === 0 && stays !== undefined) {
       this.result.left.push({ ...stays, database });

@@ -155,7 +155,7 @@ export class AtomicMover {
   /** Waits until the migration has ended. */
   async #end(started: SlotMigration, keys: number): Promise<SlotMigration> {
     const { clock, signal, emit, guards } = this.#context;
-    const guard = keys > 0 ? guards?.of(this.#ends.target) : undefined;
+    const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
     const questions = [this.#list, ['INFO', 'persistence']];
     let isCancelled = false;
     let retryingSinceMs: number | undefined;

@@ -84,7 +84,7 @@ export async function moveAtomically(
   const { dataBytes, bytesOfKey } = await askSizes(source);
   const bytesOf = (slot: number): number => (keys.get(slot) ?? 0) * bytesOfKey;
   const busyBytes = Math.max(leastBytesAtOnce, dataBytes / mostMigrationsOfData);
-  const guard = sum(keys.values()) > 0 ? context.guards?.of(target) : undefined;
+  const guard = sum(keys.values()) > 0 ? context.guards.of(target) : undefined;
   const caller = { ...context, lost: ends.lost };
   await guard?.settle(caller);
   while (left.size > 0) {

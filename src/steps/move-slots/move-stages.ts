@@ -64,7 +64,7 @@ export async function moveStages(
   );
   if (context.moveOptions.bigKeys === 'refuse') await refuseBigKeys(ends, counted, context);
   const untilReplicated = async (): Promise<void> =>
-    context.guards?.of(ends.target).settle({ ...context, lost: ends.lost });
+    context.guards.of(ends.target).settle({ ...context, lost: ends.lost });
   // A replica that is behind already stops the move before a slot is open.
   if (counted.some(({ keys }) => keys > 0)) await untilReplicated();
   const last = lastToMove(counted);

@@ -47,7 +47,7 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
     } catch (error) {
       if (!(error instanceof TribError) || error instanceof KeysDiffer || error instanceof KeysStay)
         throw error;
-      const next = await (context.failovers?.followFailure(step, context) ?? step);
+      const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
@@ -87,7 +87,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     return 'already';
   }
   // Closing the connections ends commands that wait for the former master.
-  const stopWatching = context.failovers?.watch(step, shards, () => {
+  const stopWatching = context.failovers.watch(step, shards, () => {
     ends.lost.abort();
     closeEnds(ends);
   });
@@ -107,7 +107,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     ({ cleared } = await beginClearing(ends, step, context));
     return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
   } finally {
-    stopWatching?.();
+    stopWatching();
     await cleared.catch(() => {});
     closeEnds(ends);
   }

@@ -34,7 +34,6 @@ export class Observer {
   readonly #goals = new Map<string, number | undefined>();
 
   constructor({ id, address }: NodeRef, context: StepContext) {
-    if (context.restarts === undefined) throw new Error('A restart only runs as part of a plan.');
     this.restarts = context.restarts;
     this.timeoutMs = context.restarts.restartTimeoutMs ?? defaultRestartTimeoutMs;
     this.#id = id;

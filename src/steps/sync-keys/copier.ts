@@ -275,6 +275,6 @@ export class Copier {
     const transmit = (): Promise<Answer[]> =>
       this.#parts.target.data.ask(requests, (_, { commands }) => commands, true);
     const batch = { database: first.db, keys: requests.map(({ key }) => key) };
-    return this.#context.guards?.of(this.#ownerOf(first)).send(batch, this.#context, transmit) ?? transmit();
+    return this.#context.guards.of(this.#ownerOf(first)).send(batch, this.#context, transmit);
   }
 }

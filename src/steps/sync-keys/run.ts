@@ -132,7 +132,7 @@ class Sync {
   async #audit(): Promise<void> {
     const { replaceTarget, readsStream } = this.#step;
     // A target that may evict keys is not expected to have them all.
-    if (this.#context.guards?.all.some(({ evictedKeys }) => evictedKeys > 0)) return;
+    if (this.#context.guards.all.some(({ evictedKeys }) => evictedKeys > 0)) return;
     await audit(this.#syncer, replaceTarget || !readsStream, this.#context);
   }
 

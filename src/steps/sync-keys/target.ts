@@ -59,7 +59,7 @@ export class Target {
   async confirm(hasWritten: boolean): Promise<void> {
     const shards = hasWritten ? await this.data.look() : this.data.shards;
     if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
-    const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards?.of(shard)) || []);
+    const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards.of(shard)) || []);
     await Promise.all(guards.map((guard) => guard.settle(this.#context)));
     for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
     this.#mark(shards, true);

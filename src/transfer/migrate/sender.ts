@@ -100,7 +100,7 @@ export class Sender {
     const keys = ([] as Buffer[]).concat(...batches);
     const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, next);
     const batch = { database: way.database ?? 0, keys };
-    const replies = await (guards?.of(target).send(batch, { emit, signal, lost }, transmit) ?? transmit());
+    const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
     const failure =
       replies.slice(0, batches.length).find((reply) => reply instanceof ReplyError)?.message ?? '';
     // One broken connection has many possible causes.

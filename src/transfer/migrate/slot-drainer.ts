@@ -76,7 +76,7 @@ export class SlotDrainer {
 
   /** The most keys that the guard of the target accepts at once. */
   get #guardedKeys(): number {
-    return this.#context.guards?.of(this.#ends.target).maxBatchKeys ?? Number.POSITIVE_INFINITY;
+    return this.#context.guards.of(this.#ends.target).maxBatchKeys;
   }
 
   /** True if `drainSmall` may take these slots together. */

@@ -167,7 +167,7 @@ export class KeySender {
   ): Promise<readonly Reply[] | undefined> {
     const { pool, moveOptions, guards, pace } = this.#context;
     pace?.throttle.noteOwn(pool.at(node), written.length > 0 ? ['UNLINK'] : ['DUMP', 'PTTL']);
-    const guard = written.length > 0 ? guards?.of(node) : undefined;
+    const guard = written.length > 0 ? guards.of(node) : undefined;
     try {
       // A repeated RESTORE finds the key of the first one, which is equal.
       const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };

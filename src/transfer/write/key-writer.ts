@@ -86,7 +86,7 @@ export class KeyWriter {
   }
 
   #maxKeysFor(owner: Peer | undefined): number {
-    return Math.min(batchKeys, (owner && this.#context.guards?.of(owner).maxBatchKeys) ?? batchKeys);
+    return Math.min(batchKeys, (owner && this.#context.guards.of(owner).maxBatchKeys) ?? batchKeys);
   }
 
   #dispatch(lane: Lane): void {

@@ -1,0 +1,24 @@
+/** The context of a step that a test runs without a plan. */
+import { onTestFinished } from 'vitest';
+import type { ClientPool } from '../../../src/client/pool.ts';
+import { defaultMoveOptions } from '../../../src/plan/plan.ts';
+import type { StepContext } from '../../../src/runtime/context.ts';
+import { Guards } from '../../../src/runtime/guards/guards.ts';
+
+/** The guards are real, and no master fails over. */
+export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {
+  const guards = new Guards(pool, { mayEvict: () => false });
+  onTestFinished(() => guards.close());
+  return {
+    pool,
+    clock: pool.clock,
+    emit: () => {},
+    signal: undefined,
+    moveOptions: defaultMoveOptions,
+    joinTimeoutMs: 2000,
+    guards,
+    failovers: { watch: () => () => {}, followFailure: async (step) => step },
+    restarts: { topology: { seed: { host: '', port: 0 }, nodes: [] }, vet: async () => [] },
+    ...given,
+  };
+}
