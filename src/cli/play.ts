@@ -88,6 +88,8 @@ export async function play(
         }),
   };
   let hasGivenWay = false;
+  /** Shown last, where a success would be read. */
+  const doubts: string[] = [];
   let howToGoOn: readonly string[] = [];
   try {
     for await (const event of begin(options)) {
@@ -104,12 +106,14 @@ export async function play(
         for (const each of preflightNotes(event, dryRun)) view.show(each);
       } else if (event.type === 'accounted' && session.mode === 'human') {
         for (const each of accountNotes(event)) view.show(each);
+        if (event.doubt !== undefined) doubts.push(event.doubt);
       } else if (event.type === 'giving-way' && session.mode === 'human') {
         if (!hasGivenWay && event.nodes.length > 0) note('note', givingWay(event));
         hasGivenWay ||= event.nodes.length > 0;
         view.show(event);
       } else view.show(event);
     }
+    for (const doubt of doubts) note('warning', doubt);
     view.pause();
     if (session.mode === 'human' && howToGoOn.length > 0) session.writeError(`${howToGoOn.join('\n')}\n`);
     process.exitCode = exitCodeAfter(record.finished, interrupts.exitCode);
@@ -117,6 +121,7 @@ export async function play(
     if (record.finished?.outcome === 'done' && kept !== undefined && journal.holds(kept))
       journal.remove(kept);
   } catch (error) {
+    for (const doubt of doubts) note('warning', doubt);
     view.pause();
     throw withFields(record.explain(error), view.reports);
   } finally {

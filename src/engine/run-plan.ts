@@ -23,6 +23,7 @@ import { preflight } from './preflight/rules.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
+import { sampleStayingKeys } from './verify/staying-keys.ts';
 import { verify, withLosses } from './verify/verify.ts';
 
 interface RunOptions extends OperationOptions {
@@ -61,7 +62,12 @@ export async function* runPlan(
     return tally.finished('declined');
 
   const claim = new Claim(plan, topology, tools);
-  const guards = new Guards(tools.pool, { ...plan.options, mayEvict: (id) => mayEvict(plan, id) });
+  const guards = new Guards(tools.pool, {
+    ...plan.options,
+    random: tools.random,
+    mayEvict: (id) => mayEvict(plan, id),
+    keysFor: (id) => facts.flows.reduce((sum, { target, keys }) => sum + (target.id === id ? keys : 0), 0),
+  });
   try {
     await claim.announce();
     if (options.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
@@ -74,13 +80,14 @@ export async function* runPlan(
     }
     yield* save(plan, options);
 
+    const staying = await sampleStayingKeys(present, tools.pool);
     const { pace } = tools;
     pace.start(plan.options);
     const restarts = restartsOf(plan, present.topology, inspector, options);
     const means = { moveOptions: plan.options, pace, guards, restarts, atomic: atomicOf(present) };
     yield* tally.record(execute(plan, { ...accessOf(tools, options), ...means }));
 
-    const failure = withLosses(tally.failure, yield* verify(present, tally, guards, tools.pool));
+    const failure = withLosses(tally.failure, yield* verify(present, { tally, guards, staying }, tools.pool));
     if (failure !== undefined) throw failure;
     if (tally.isComplete)
       for (const message of await askWeakenings(present, tools.pool))

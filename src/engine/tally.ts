@@ -32,6 +32,10 @@ export class Tally {
     return [...this.sentBySlot.values()].reduce((sum, keys) => sum + keys, this.#writtenKeys);
   }
 
+  get tookMs(): number {
+    return Math.round(this.#clock.monotonicMs() - this.#startMs);
+  }
+
   get isComplete(): boolean {
     return !this.#isInterrupted && this.failure === undefined;
   }
@@ -83,7 +87,7 @@ export class Tally {
       ok: (outcome === 'done' && !this.#hasRefusal) || outcome === 'planned',
       slots: this.movedSlots.size,
       keys: this.#movedKeys + this.#writtenKeys,
-      tookMs: Math.round(this.#clock.monotonicMs() - this.#startMs),
+      tookMs: this.tookMs,
     };
   }
 }

@@ -38,8 +38,10 @@ export interface Account {
   readonly leftOnSource: number | null;
   /** Only for a sync of all keys, whose `sent` counts a key each time it changes. */
   readonly onSource?: number;
-  /** Escaped names of keys that were in flight when their target failed, and that the cluster does not have. */
+  /** Escaped names of lost keys: those in flight when their target failed, or those of a sample. */
   readonly missing: readonly string[];
+  /** Present if trib cannot tell whether keys were lost: the reason. */
+  readonly doubt?: string;
 }
 
 export type DifferenceKind =

@@ -53,7 +53,8 @@ export function startClients(scene: Scene, seed: number, name = 'key'): Clients 
 
 const maxTries = 5000;
 
-async function follow(
+/** Sends a command as a cluster client does. */
+export async function follow(
   connections: Map<number, RawConnection>,
   first: number,
   words: string[],

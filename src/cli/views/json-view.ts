@@ -156,6 +156,7 @@ export class JsonView implements View {
 /** A repair has an account for each round. */
 function addAccounts(earlier: Account | undefined, later: Account): Account {
   const { sent = 0, found = 0, evicted = 0, missing = [] } = earlier ?? {};
+  const doubt = earlier?.doubt ?? later.doubt;
   return {
     sent: sent + later.sent,
     found: found === null || later.found === null ? null : found + later.found,
@@ -163,5 +164,6 @@ function addAccounts(earlier: Account | undefined, later: Account): Account {
     leftOnSource: later.leftOnSource,
     ...(later.onSource !== undefined && { onSource: later.onSource }),
     missing: [...missing, ...later.missing],
+    ...(doubt !== undefined && { doubt }),
   };
 }

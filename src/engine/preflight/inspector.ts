@@ -29,6 +29,7 @@ import { probeRights } from './probe-rights.ts';
 import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type PlannedRoute, routesOf } from './routes.ts';
+import { mayDropImport } from './serving.ts';
 
 /** Keys are measured again if the data of their source has grown by this factor, and by more than a few buffers. */
 const outdatedGrowth = 1.05;
@@ -89,7 +90,8 @@ export class Inspector {
       const ofAtomic = facts.denials.filter(
         ({ onlyFor, why }) => onlyFor === 'atomic migration' && why !== 'no reply',
       );
-      if (ofAtomic.length === 0) return facts;
+      const isRisky = plan.options.engine === 'auto' && dialect !== undefined && flows.some(mayDropImport);
+      if (ofAtomic.length === 0 && !isRisky) return facts;
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),
       );

@@ -5,11 +5,18 @@ import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import {
+  brandedVersion,
+  dropsRefusedImports,
+  needsReplicasToWrite,
+  versionOf,
+} from '../../protocol/text/server-replies.ts';
+import {
   type Facts,
   type Flow,
   forEach,
   isWritten,
   type Objection,
+  type Route,
   type Rule,
   type Server,
 } from './facts.ts';
@@ -20,7 +27,7 @@ export const writesRule: Rule = {
   judge: (facts) =>
     forEach(
       facts.flows.filter(({ way }) => way !== 'replicate'),
-      (flow) => [...judgeTarget(flow, facts), ...judgeSource(flow, facts)],
+      (flow) => [...judgeTarget(flow, facts), ...judgeSource(flow, facts), ...judgeImport(flow, facts)],
     ),
 };
 
@@ -46,6 +53,20 @@ function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
   return way === 'migrate' && source !== undefined && keys > 0 ? refusalsOf(source, ['OOM'], facts) : [];
 }
 
+/** True if the target of a move could lose its keys in an atomic migration. */
+export function mayDropImport({ step, target: { info } }: Route): boolean {
+  return step.kind === 'move-slots' && dropsRefusedImports(versionOf(info)) && needsReplicasToWrite(info);
+}
+
+function judgeImport(flow: Flow, { plan }: Facts): Objection[] {
+  if (!mayDropImport(flow) || plan.options.engine === 'migrate') return [];
+  const { name, info } = flow.target;
+  const risk = `${name} has min-replicas-to-write. If it lost a replica during an atomic migration, ${brandedVersion(info)} would drop the remaining keys`;
+  return flow.way === 'atomic'
+    ? [{ outcome: 'refused', message: `${risk}.`, remedy: 'Use --engine migrate.' }]
+    : [{ outcome: 'note', message: `${risk}, so the slots move with MIGRATE.` }];
+}
+
 function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts): Objection[] {
   const { name, info, settings, address } = server;
   const refusals = writeRefusalsOf(info, settings ?? new Map(), address, seedsOf(plan))
@@ -57,8 +78,7 @@ function refusalsOf(server: Server, ignored: readonly string[], { plan }: Facts)
         remedy: describeRemedy(remedy),
       }),
     );
-  const dependsOnSettings =
-    info.get('rdb_last_bgsave_status') === 'err' || info.has('min_slaves_good_slaves');
+  const dependsOnSettings = info.get('rdb_last_bgsave_status') === 'err' || needsReplicasToWrite(info);
   if (settings !== undefined || refusals.length > 0 || !dependsOnSettings) return refusals;
   const message = `It is unknown whether ${name} accepts writes, because it refuses CONFIG GET.`;
   return [...refusals, { outcome: 'unknown', message }];

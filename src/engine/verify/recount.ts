@@ -1,11 +1,13 @@
 /** Counts the keys of a plan on its servers after it has ended. Only reads, and never fails: null means unknown. */
 
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
@@ -47,7 +49,7 @@ export class Recount {
   /** Only needed after a failover. */
   topology(): Promise<Topology> {
     const { topology } = this.#facts;
-    this.#topology ??= surveyNow(topology, this).catch(() => ({ ...topology, nodes: [] }));
+    this.#topology ??= surveyNow(topology, this).catch(ifFailed({ ...topology, nodes: [] }));
     return this.#topology;
   }
 
@@ -87,8 +89,8 @@ export class Recount {
 
   async #countOn(server: Server | undefined, slots: readonly number[]): Promise<number[] | null> {
     if (slots.length === 0) return [];
-    const master = server && (await this.#masterOf(server));
-    return master === undefined ? null : countKeys(this.pool.at(master), slots).catch(() => null);
+    const master = server && (await this.masterOf(server));
+    return master === undefined ? null : countKeys(this.pool.at(master), slots).catch(ifFailed(null));
   }
 
   /** A sync overwrites and deletes keys, and its target may have other masters by now. */
@@ -111,7 +113,7 @@ export class Recount {
   async #countNodes(flows: readonly Flow[], tally: Tally): Promise<Counts> {
     const counts = await Promise.all(
       flows.map(async ({ target }) => {
-        const master = await this.#masterOf(target);
+        const master = await this.masterOf(target);
         const info = master && (await this.infoAt(master));
         return info === undefined ? null : infoKeyCount(info);
       }),
@@ -135,23 +137,26 @@ export class Recount {
   }
 
   async #leftOfImport(): Promise<number | null> {
-    const { plan, options } = this.#facts;
-    const step = plan.steps.find((each) => each.kind === 'import-keys');
+    const [step] = stepsOf(this.#facts.plan, 'import-keys');
     if (step === undefined || step.copy) return null;
-    const sources = poolOfSource(this.pool, options);
-    const info = await serverOfPlan(sources, step.source, step.sourceId)
-      .then(
-        (source) => askInfo(sources.at(source)),
-        () => undefined,
-      )
-      .finally(() => sources.close());
+    const info = await this.askSource(askInfo);
     if (info === undefined) return null;
     const imported = infoDatabases(info).filter(({ database }) => databasesOfStep(step).includes(database));
     return sumOf(imported.map(({ keys }) => keys));
   }
 
+  /** Undefined if the plan is no import, or its source does not answer. */
+  async askSource<T>(ask: (client: NodeClient) => Promise<T>): Promise<T | undefined> {
+    const [step] = stepsOf(this.#facts.plan, 'import-keys');
+    if (step === undefined) return undefined;
+    const sources = poolOfSource(this.pool, this.#facts.options);
+    return serverOfPlan(sources, step.source, step.sourceId)
+      .then((source) => ask(sources.at(source)), ifFailed(undefined))
+      .finally(() => sources.close());
+  }
+
   /** The server or its successor; undefined if its shard has no master that answers. */
-  async #masterOf(server: Server): Promise<Peer | undefined> {
+  async masterOf(server: Peer): Promise<Peer | undefined> {
     if ((await this.infoAt(server))?.get('role') === 'master') return server;
     const { id, address } = server;
     const { plan, topology } = this.#facts;
@@ -163,10 +168,9 @@ export class Recount {
 }
 
 export function askInfo(client: NodeClient): Promise<InfoFields | undefined> {
-  return client.demandAll([['INFO'], ['INFO', 'commandstats']], { timeoutMs: replyTimeoutMs }).then(
-    (replies) => parseInfo(replies.join('\n')),
-    () => undefined,
-  );
+  return client
+    .demandAll([['INFO'], ['INFO', 'commandstats']], { timeoutMs: replyTimeoutMs })
+    .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
 }
 
 function sumOf(numbers: readonly (number | null)[]): number | null {

@@ -1,34 +1,44 @@
 /**
- * Accounts for the keys of a plan after it has ended, and finds losses. Clients delete keys and keys expire meanwhile,
- * so a lower count is a loss only if the servers' statistics rule that out, or if the target has failed.
+ * Accounts for the keys of a plan after it has ended: counts them, and reports those that evictions, failed targets or
+ * anything else have cost. What cannot be decided is a doubt, not a success.
  */
 
+import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { Guards } from '../../runtime/guards/guards.ts';
 import { keysEvicted } from '../../runtime/guards/stops.ts';
 import type { KeyBatch } from '../../runtime/guards/target-guard.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { type Facts, type Flow, isWritten, serversOf } from '../preflight/facts.ts';
+import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
 import { mayEvict } from '../preflight/room.ts';
 import type { Tally } from '../tally.ts';
 import { batchesAtRisk, findMissing } from './in-flight.ts';
-import { callsOf, wasQuiet } from './quiet.ts';
-import { askInfo, Recount } from './recount.ts';
+import { examineKeys } from './observe.ts';
+import { type Counts, Recount } from './recount.ts';
+import { areContinuous, callsBetween } from './removals.ts';
+import type { StayingKeys } from './staying-keys.ts';
+
+/** What a plan has recorded while it ran. */
+export interface Records {
+  readonly tally: Tally;
+  readonly guards: Guards;
+  readonly staying: StayingKeys;
+}
 
 /** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
 export async function* verify(
   facts: Facts,
-  tally: Tally,
-  guards: Guards,
+  records: Records,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, TribError[]> {
+  const { tally, guards } = records;
   // A master that was not replaced has sent nothing.
   const flows = facts.flows.filter(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
@@ -36,51 +46,89 @@ export async function* verify(
   if (flows.length === 0) return [];
   const recount = new Recount(facts, pool.impatient());
   try {
-    const { shortfall, ...counts } = await recount.count(flows, tally);
+    await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
+    const counts = await recount.count(flows, tally);
     const evictions = await findEvictions(flows, facts, guards, recount);
     const evicted = evictions.reduce((sum, { keys }) => sum + keys, 0);
-    // A sync copies again what a failed target has lost.
-    const failures = facts.plan.operation === 'sync' ? [] : await findFailures(flows, guards, recount);
-    const batches = failures.flatMap((failure) => failure.batches);
-    const missing =
-      batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
-    yield { type: 'accounted', ...counts, evicted, missing };
-
-    const losses = evictions.flatMap(({ loss }) => loss ?? []);
-    const failed = failures.map(({ name }) => name).join(', ');
-    const unnamed = shortfall - evicted - missing.length;
-    const lost = (...lines: string[]): number =>
-      losses.push(new TribError('failed', lines.join('\n'), { hint: remedyFor(flows) }));
-    const unless = 'They are lost, unless clients have deleted them or they have expired';
-    if (missing.length > 0)
-      lost(
-        `*** ${missing.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
-        ...keyLines(missing),
-      );
-    if (unnamed > 0 && batches.some(({ keys }) => keys === undefined))
-      lost(
-        `*** ${failed} failed or restarted, and ${unnamed} keys that it had received are missing. ${unless}.`,
-      );
-    else if (unnamed > 0 && (await isUnexplained(unnamed, flows, recount.pool)))
-      lost(
-        `*** ${unnamed} of the keys that were sent are not on their target, although none was deleted or has expired.`,
-      );
-    else if (unnamed > 0 && (await wentElsewhere(counts.sent, flows, recount)))
-      losses.push(
-        new TribError(
-          'failed',
-          `*** The source has sent ${counts.sent} keys, but the cluster did not receive them.`,
-          {
-            hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
-          },
-        ),
-      );
-    else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
-      losses.push(unverified(failed, facts));
-    return losses;
+    // A sync copies again what a target has lost, and compares both sides itself.
+    const { losses, ...found } =
+      facts.plan.operation === 'sync'
+        ? { losses: [], missing: [] }
+        : await findLosses({ flows, counts, evicted }, facts, records, recount);
+    const { shortfall: _, ...numbers } = counts;
+    yield { type: 'accounted', ...numbers, evicted, ...found };
+    return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
   } finally {
     recount.pool.close();
   }
+}
+
+interface Counted {
+  readonly flows: readonly Flow[];
+  readonly counts: Counts;
+  readonly evicted: number;
+}
+
+type Losses = Pick<Account, 'missing' | 'doubt'> & { readonly losses: readonly TribError[] };
+
+async function findLosses(
+  counted: Counted,
+  facts: Facts,
+  records: Records,
+  recount: Recount,
+): Promise<Losses> {
+  const { flows, counts } = counted;
+  const { tally, guards, staying } = records;
+  const ofFailures = await lossesOfFailures(counted, facts, records, recount);
+  if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
+  if (await wentElsewhere(counts, flows, recount))
+    return { losses: [sentElsewhere(counts.sent)], missing: [] };
+
+  const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
+  const { verdict, missing } = await examineKeys(ended, recount);
+  const dropped = guards.all.flatMap(({ loss }) => loss ?? []);
+  if (dropped.length === 0 && verdict.is === 'complete') return { losses: [], missing: [] };
+  if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
+    const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
+    return { losses: [], missing: [], doubt: `${verdict.why}${examples}` };
+  }
+  const messages = [
+    ...dropped.map(({ message }) => message),
+    ...(verdict.is === 'lost' ? [`*** ${verdict.why}`] : []),
+  ];
+  const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
+  const hint = dropped[0]?.hint ?? remedyFor(flows);
+  return { losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint })], missing };
+}
+
+async function lossesOfFailures(
+  { flows, counts, evicted }: Counted,
+  facts: Facts,
+  { tally, guards }: Records,
+  recount: Recount,
+): Promise<Losses> {
+  const failures = await findFailures(flows, guards, recount);
+  const batches = failures.flatMap((failure) => failure.batches);
+  const missing =
+    batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
+  const failed = failures.map(({ name }) => name).join(', ');
+  const unnamed = counts.shortfall - evicted - missing.length;
+  const losses: TribError[] = [];
+  const lost = (...lines: string[]): number =>
+    losses.push(new TribError('failed', lines.join('\n'), { hint: remedyFor(flows) }));
+  const unless = 'They are lost, unless clients have deleted them or they have expired';
+  if (missing.length > 0)
+    lost(
+      `*** ${missing.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
+      ...keyLines(missing),
+    );
+  if (unnamed > 0 && batches.some(({ keys }) => keys === undefined))
+    lost(
+      `*** ${failed} failed or restarted, and ${unnamed} keys that it had received are missing. ${unless}.`,
+    );
+  else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
+    losses.push(unverified(failed, facts));
+  return { losses, missing };
 }
 
 async function findEvictions(
@@ -90,7 +138,7 @@ async function findEvictions(
   recount: Recount,
 ): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
   const written = guards.all.map(async (guard) => {
-    if ((await recount.infoAt(guard)) !== undefined) await guard.look().catch(() => {});
+    if ((await recount.infoAt(guard)) !== undefined) await guard.look().catch(ifFailed(undefined));
     return { keys: guard.evictedKeys, loss: guard.eviction };
   });
   // A replica ignores its limit, and evicts as soon as it is the master.
@@ -136,29 +184,30 @@ async function findFailures(flows: readonly Flow[], guards: Guards, recount: Rec
   return (await Promise.all(failures)).flat();
 }
 
-/** Only moves of slots are counted exactly enough for this. */
-async function isUnexplained(shortfall: number, flows: readonly Flow[], pool: ClientPool): Promise<boolean> {
-  if (!flows.every(({ step }) => step.kind === 'move-slots')) return false;
-  const servers = serversOf(flows);
-  // A key that expires on its way is in no statistics.
-  const volatile = servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0);
-  // The statistics must be newer than the counts.
-  const infos = await Promise.all(servers.map((server) => askInfo(pool.at(server))));
-  return (
-    shortfall > volatile && servers.every(({ info }, index) => wasQuiet(info, infos[index] ?? new Map()))
-  );
-}
-
 /** True if the targets of an import have executed far fewer RESTORE commands than its source has sent. */
-async function wentElsewhere(sent: number, flows: readonly Flow[], recount: Recount): Promise<boolean> {
-  if (!flows.every(({ way }) => way === 'import')) return false;
+async function wentElsewhere(
+  { sent, shortfall }: Counts,
+  flows: readonly Flow[],
+  recount: Recount,
+): Promise<boolean> {
+  if (shortfall === 0 || !flows.every(({ way }) => way === 'import')) return false;
   let restored = 0;
   for (const { target } of flows) {
     const now = (await recount.infoAt(target)) ?? new Map();
-    if (!wasQuiet(target.info, now)) return false;
-    restored += callsOf('cmdstat_restore', now) - callsOf('cmdstat_restore', target.info);
+    if (!areContinuous(target.info, now)) return false;
+    restored += callsBetween(target.info, now).get('restore') ?? 0;
   }
   return restored * 2 < sent;
+}
+
+function sentElsewhere(sent: number): TribError {
+  return new TribError(
+    'failed',
+    `*** The source has sent ${sent} keys, but the cluster did not receive them.`,
+    {
+      hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
+    },
+  );
 }
 
 function remedyFor(flows: readonly Flow[]): string {
@@ -182,7 +231,7 @@ function unverified(failed: string, { plan }: Facts): TribError {
 /** The error with which a plan ends: the one that stopped it, if any, followed by the losses. */
 export function withLosses(failure: unknown, losses: readonly TribError[]): unknown {
   if (losses.length === 0) return failure;
-  // A guard that stopped the plan has reported the same evictions, with an older count.
+  // A guard that stopped the plan has reported the same loss, with an older count.
   const isRepeated = (error: TribError): boolean =>
     losses.some(({ hint = '' }) => error.hint?.startsWith(hint));
   const stops = failure instanceof TribError ? [failure] : [];

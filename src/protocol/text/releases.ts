@@ -9,19 +9,19 @@ export interface ServerVersion {
   readonly minor: number;
 }
 
-/** Each is explained where `hasTrait` is called for it. */
+/** server-replies.ts explains each trait and bug. */
 type Trait =
   | 'announces-taken-slots'
   | 'atomic-migration'
-  | 'doubts-slot-owners'
   | 'gossips-forgotten-nodes'
-  | 'hands-over-only-writes'
   | 'hides-unowned-keys'
   | 'info-sections'
-  | 'keeps-foreign-offset'
   | 'names-slot-counters'
   | 'replicates-setslot'
   | 'takes-unclaimed-imports';
+
+/** Known bugs that trib works around. A later release is assumed to have a bug until its row says that it is fixed. */
+type Bug = 'doubts-slot-owners' | 'drops-refused-imports' | 'hands-over-only-writes' | 'keeps-foreign-offset';
 
 interface Release {
   readonly since: readonly [major: number, minor: number];
@@ -30,33 +30,40 @@ interface Release {
   /** The tests run on this release. */
   readonly tested?: true;
   readonly adds?: readonly Trait[];
-  readonly drops?: readonly Trait[];
+  readonly bugs?: readonly Bug[];
+  readonly fixes?: readonly Bug[];
 }
 
 const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Release[]]>> = {
   redis: [
-    { since: [2, 6], rdb: 6, adds: ['hands-over-only-writes', 'keeps-foreign-offset'] },
+    { since: [2, 6], rdb: 6, bugs: ['hands-over-only-writes', 'keeps-foreign-offset'] },
     { since: [3, 2], rdb: 7 },
     { since: [4, 0], rdb: 8 },
     { since: [5, 0], rdb: 9 },
     { since: [6, 0], rdb: 9, tested: true },
-    { since: [6, 2], rdb: 9, tested: true, drops: ['hands-over-only-writes'] },
+    { since: [6, 2], rdb: 9, tested: true, fixes: ['hands-over-only-writes'] },
     {
       since: [7, 0],
       rdb: 10,
       tested: true,
-      adds: ['announces-taken-slots', 'doubts-slot-owners', 'info-sections'],
+      adds: ['announces-taken-slots', 'info-sections'],
+      bugs: ['doubts-slot-owners'],
     },
     {
       since: [7, 2],
       rdb: 11,
       tested: true,
       adds: ['gossips-forgotten-nodes'],
-      drops: ['doubts-slot-owners'],
+      fixes: ['doubts-slot-owners'],
     },
     { since: [7, 4], rdb: 12, tested: true },
     { since: [8, 0], rdb: 12, tested: true },
-    { since: [8, 4], rdb: 12, adds: ['atomic-migration', 'hides-unowned-keys'] },
+    {
+      since: [8, 4],
+      rdb: 12,
+      adds: ['atomic-migration', 'hides-unowned-keys'],
+      bugs: ['drops-refused-imports'],
+    },
     { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'] },
     { since: [8, 8], rdb: 14, tested: true },
   ],
@@ -64,13 +71,14 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     {
       since: [7, 2],
       rdb: 11,
-      adds: ['announces-taken-slots', 'gossips-forgotten-nodes', 'info-sections', 'keeps-foreign-offset'],
+      adds: ['announces-taken-slots', 'gossips-forgotten-nodes', 'info-sections'],
+      bugs: ['keeps-foreign-offset'],
     },
     {
       since: [8, 0],
       rdb: 11,
       adds: ['replicates-setslot', 'takes-unclaimed-imports'],
-      drops: ['keeps-foreign-offset'],
+      fixes: ['keeps-foreign-offset'],
     },
     { since: [8, 1], rdb: 11, tested: true },
     { since: [9, 0], rdb: 80, adds: ['atomic-migration'] },
@@ -90,11 +98,12 @@ function historyOf(version: ServerVersion): readonly [...Release[], Release] {
 }
 
 export function hasTrait(version: ServerVersion, trait: Trait): boolean {
-  for (const { adds, drops } of historyOf(version)) {
-    if (adds?.includes(trait)) return true;
-    if (drops?.includes(trait)) return false;
-  }
-  return false;
+  return historyOf(version).some(({ adds }) => adds?.includes(trait));
+}
+
+export function hasBug(version: ServerVersion, bug: Bug): boolean {
+  const latest = historyOf(version).find(({ bugs = [], fixes = [] }) => [...bugs, ...fixes].includes(bug));
+  return latest?.bugs?.includes(bug) === true;
 }
 
 /** The RDB version that the server writes, and the newest of its family that it reads. */

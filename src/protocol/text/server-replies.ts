@@ -1,9 +1,9 @@
 /**
- * Recognises error replies and versions of servers, and explains the traits in releases.ts. Each entry names its
+ * Recognises error replies and versions of servers, and explains the traits and bugs in releases.ts. Each entry names its
  * source in Redis or Valkey. test/protocol/text/server-replies.test.ts compares them with real servers.
  */
 import type { InfoFields } from './info.ts';
-import { hasTrait, type ServerVersion } from './releases.ts';
+import { hasBug, hasTrait, type ServerVersion } from './releases.ts';
 
 // Errors of any command, identified by their code (server.c createSharedObjects).
 
@@ -204,7 +204,7 @@ export function replicatesSetSlot(info: InfoFields): boolean {
  * reports 0 (valkey replication.c, replicationSetPrimary). Observed on Redis 7.0 and 8.0.
  */
 export function keepsForeignOffset(version: ServerVersion): boolean {
-  return hasTrait(version, 'keeps-foreign-offset');
+  return hasBug(version, 'keeps-foreign-offset');
 }
 
 /**
@@ -220,7 +220,7 @@ export function gossipsForgottenNodes(version: ServerVersion): boolean {
  * 0).
  */
 export function handsOverOnlyWrites(version: ServerVersion): boolean {
-  return hasTrait(version, 'hands-over-only-writes');
+  return hasBug(version, 'hands-over-only-writes');
 }
 
 /**
@@ -242,7 +242,7 @@ export function announcesTakenSlots(version: ServerVersion): boolean {
 
 /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
 export function hasStaleClaims(version: ServerVersion): boolean {
-  return hasTrait(version, 'doubts-slot-owners');
+  return hasBug(version, 'doubts-slot-owners');
 }
 
 /**
@@ -251,6 +251,19 @@ export function hasStaleClaims(version: ServerVersion): boolean {
  */
 export function hidesUnownedKeys(version: ServerVersion): boolean {
   return hasTrait(version, 'hides-unowned-keys');
+}
+
+/**
+ * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
+ * anyway. Observed on Redis 8.8, and assumed for every Redis with atomic migration. Valkey fails the migration.
+ */
+export function dropsRefusedImports(version: ServerVersion): boolean {
+  return hasBug(version, 'drops-refused-imports');
+}
+
+/** INFO has this field only while min-replicas-to-write is in force. */
+export function needsReplicasToWrite(info: InfoFields): boolean {
+  return info.has('min_slaves_good_slaves');
 }
 
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */

@@ -25,6 +25,7 @@ export class Guards {
   }
 
   close(): void {
+    for (const { spotCheck } of this.all) spotCheck.close();
     this.#pool.close();
   }
 }

@@ -1,8 +1,10 @@
 /** Defines the errors with which trib stops sending keys to a master that still answers. */
+
 import type { Memory } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { SpotCheck } from './spot-check.ts';
 
 export class ReplicasBehind extends TribError {
   constructor(target: Address, replicas: readonly Address[], waitedMs: number) {
@@ -25,6 +27,26 @@ export function keysEvicted(target: Address, keys: number, { limitBytes, policy 
     {
       hint: 'These keys are lost. Raise its maxmemory before you continue, or add --allow-eviction.',
     },
+  );
+}
+
+/** Keys are lost. Repeating the command or falling back to another engine would hide that. */
+export class KeysDropped extends TribError {
+  constructor(target: Address, message: string) {
+    super('failed', `*** ${message}`, {
+      hint: `See the log of ${formatAddress(target)} before you send it more keys. A backup may have the lost ones.`,
+    });
+  }
+}
+
+export function keysDropped(
+  target: Address,
+  { arrivals, control }: Pick<SpotCheck, 'arrivals' | 'control'>,
+): TribError {
+  const percent = Math.round((1000 * arrivals.missing) / arrivals.asked) / 10;
+  return new KeysDropped(
+    target,
+    `${formatAddress(target)} loses keys that it has acknowledged: ${arrivals.missing} of ${arrivals.asked} sampled keys (${percent}%) were missing right after their arrival. Clients deleted ${control.missing} of ${control.asked} in as much time.`,
   );
 }
 

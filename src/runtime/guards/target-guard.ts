@@ -1,15 +1,16 @@
 /**
  * Guards a master while it receives keys. Holds keys back while too many are on none of its replicas, stops at the
- * first evictions, and remembers which keys a failover could lose.
+ * first evictions and at keys that do not arrive, and remembers which keys a failover could lose.
  */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { delay, within } from '../../core/clock.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
+import type { Random } from '../../core/random.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -17,7 +18,8 @@ import { parseNodes } from '../../protocol/text/nodes.ts';
 import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import type { TribEvent } from '../events.ts';
 import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
-import { keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
+import { SpotCheck } from './spot-check.ts';
+import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
 
 /** Limits of what was sent, but is not confirmed by a look at the master and one of its replicas. */
 const maxPendingKeys = 2000;
@@ -34,6 +36,9 @@ const reportAfterMs = 1000;
 
 export interface GuardOptions extends SafetyOptions {
   readonly mayEvict: (nodeId: string) => boolean;
+  /** About how many keys the plan gives to a node. */
+  readonly keysFor: (nodeId: string) => number;
+  readonly random: Random;
 }
 
 /** The step that waits for the guard. */
@@ -59,6 +64,7 @@ interface Pending extends KeyBatch {
 export class TargetGuard {
   readonly id: string;
   readonly address: Address;
+  readonly spotCheck: SpotCheck;
   readonly #pool: ClientPool;
   readonly #options: GuardOptions;
   readonly #offsets: ReplicaOffsets;
@@ -85,6 +91,7 @@ export class TargetGuard {
     this.#pool = pool;
     this.#options = options;
     this.#offsets = new ReplicaOffsets(pool);
+    this.spotCheck = new SpotCheck(() => pool.at(this), options.keysFor(id), pool.clock, options.random);
   }
 
   get maxBatchKeys(): number {
@@ -106,6 +113,12 @@ export class TargetGuard {
     return keysEvicted(this.address, this.evictedKeys, this.#memory);
   }
 
+  /** The error if keys that the master has acknowledged are not there. Evictions have their own. */
+  get loss(): TribError | undefined {
+    if (this.evictedKeys > 0 || !this.spotCheck.hasFoundLoss) return undefined;
+    return keysDropped(this.address, this.spotCheck);
+  }
+
   /** The error if the master must not receive more keys. Redis's atomic import would ignore the limit. */
   get overflow(): TribError | undefined {
     const { usedBytes, limitBytes } = this.#memory;
@@ -122,8 +135,8 @@ export class TargetGuard {
     await this.#until(caller, () => {
       // Anything may have changed during a pause.
       if (this.#lookedMs < startMs - 2 * lookEveryMs) return false;
-      const { overflow } = this;
-      if (overflow !== undefined) throw overflow;
+      const stop = this.overflow ?? this.loss;
+      if (stop !== undefined) throw stop;
       if (!this.#hasRoomFor(count)) return false;
       this.#pending.push(pending);
       return true;
@@ -134,7 +147,7 @@ export class TargetGuard {
       pending.isSent = true;
       this.#keysSinceLook += count;
       // If it fails, the next batch has to wait for a look, and gets the error.
-      if (this.isLookDue) this.look().catch(() => {});
+      if (this.isLookDue) this.look().catch(ifFailed(undefined));
     }
   }
 

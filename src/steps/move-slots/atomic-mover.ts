@@ -3,7 +3,7 @@
  * operator interrupts, and explains failures.
  */
 
-import { type Command, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -31,6 +31,7 @@ import {
 } from './atomic-failure.ts';
 import { cancelTask, overlaps, untilIdle } from './atomic-tasks.ts';
 import type { Ends } from './ends.ts';
+import { ImportErrors } from './import-errors.ts';
 
 const shortestPauseMs = 10;
 const longestPauseMs = 100;
@@ -49,8 +50,9 @@ export class AtomicMover {
   readonly #keys = { total: 0, moved: 0 };
   #lastProgress = '';
   #overruns = 0;
-  /** Set when the target has no room for the running migration, which is then cancelled. */
-  #overflow: TribError | undefined;
+  /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
+  #obstacle: TribError | undefined;
+  readonly #errors: ImportErrors;
 
   constructor(dialect: Dialect, ends: Ends, context: StepContext, totalKeys: number) {
     this.#dialect = dialect;
@@ -59,6 +61,7 @@ export class AtomicMover {
     this.#starter = ends[dialect.starter];
     this.#list = migrationLists[dialect.brand].command;
     this.#keys.total = totalKeys;
+    this.#errors = new ImportErrors(ends);
   }
 
   /** Migrations in progress on the starting node. */
@@ -73,6 +76,8 @@ export class AtomicMover {
       this.#overruns = await bufferOverruns(this.#ends.source);
     }
     await refuseOtherFormat(this.#ends, slots);
+    const obstacle = await this.#errors.begin(slots);
+    if (obstacle !== undefined) throw obstacle;
     if (this.#dialect.way === 'exclusive') await untilIdle(this.#ends, this.#context);
     // Not repeatable: the server would refuse the repetition because of the first command.
     const command = this.#dialect.start(this.#ends.step, slots);
@@ -94,12 +99,17 @@ export class AtomicMover {
   async finish(started: SlotMigration, keys: number): Promise<boolean> {
     const ended = await this.#end(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
-    if (ended.progress !== 'done' && this.#overflow !== undefined) throw this.#overflow;
+    if (ended.progress !== 'done' && this.#obstacle !== undefined) throw this.#obstacle;
     if (ended.progress === 'cancelled' && this.#context.signal?.aborted === true) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
     await this.#untilOwned(started.slots);
     this.#keys.moved += keys;
     return true;
+  }
+
+  /** After a complete migration. Throws a KeysDropped if the target has refused some of its writes. */
+  refuseDroppedWrites({ slots }: SlotMigration): Promise<void> {
+    return this.#errors.end(slots);
   }
 
   /** The migration may just have ended; then there is nothing to cancel. */
@@ -175,14 +185,9 @@ export class AtomicMover {
       const sent = keysSent(migration, parseInfo(String(persistence)), keys);
       if (sent !== undefined) this.#report(migration, sent);
       // A target that is busy must not delay the cancel after Ctrl-C.
-      if (guard?.isLookDue === true)
-        await within(
-          clock,
-          pauseMs,
-          guard.look().catch(() => {}),
-        );
-      this.#overflow ??= guard?.overflow;
-      if ((signal?.aborted === true || this.#overflow !== undefined) && !isCancelled) {
+      if (guard?.isLookDue === true) await within(clock, pauseMs, guard.look().catch(ifFailed(undefined)));
+      this.#obstacle ??= guard?.overflow ?? (await this.#errors.look(started.slots));
+      if ((signal?.aborted === true || this.#obstacle !== undefined) && !isCancelled) {
         isCancelled = true;
         await this.cancel(migration);
       }

@@ -20,6 +20,7 @@ import { countKeys } from '../../survey/slot-keys.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { AtomicMover } from './atomic-mover.ts';
+import { withSpotCheck } from './atomic-sample.ts';
 import { overlaps } from './atomic-tasks.ts';
 import type { Ends, Stages } from './ends.ts';
 
@@ -73,6 +74,7 @@ export async function moveAtomically(
       const ofSlot = { slot, source: source.address, target: target.address, keys: keys.get(slot) ?? 0 };
       context.emit({ type: 'slot-moved', ...ofSlot });
     }
+    await mover.refuseDroppedWrites(migration);
   };
 
   for (const migration of await mover.underWay()) {
@@ -94,13 +96,16 @@ export async function moveAtomically(
     const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
     const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers));
     const run = (): Promise<void> =>
-      whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion))));
+      withSpotCheck(ends, new Map(portion.map((slot) => [slot, keys.get(slot) ?? 0])), context, () =>
+        whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion)))),
+      );
     // A small migration mostly waits for timers of the servers.
     const weight = Math.min(1, sum(portion.map(bytesOf)) / leastBytesAtOnce);
     const migrate = (): Promise<void> => throttle?.duringMigration([source, target], weight, run) ?? run();
     await (guard?.send({ database: 0, keys: undefined }, caller, migrate) ?? migrate());
     await guard?.settle(caller);
-    if (guard?.overflow !== undefined) throw guard.overflow;
+    const stop = guard?.overflow ?? guard?.loss;
+    if (stop !== undefined) throw stop;
   }
   return left.size === 0 ? 'done' : { ...ends.step, slots: left.ranges() };
 }

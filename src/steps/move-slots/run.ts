@@ -9,6 +9,7 @@ import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { KeysDropped } from '../../runtime/guards/stops.ts';
 import { untilTargetServes } from '../../runtime/guards/until-ready.ts';
 import { presenceOf } from '../../runtime/temporary-settings.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
@@ -47,6 +48,7 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
     } catch (error) {
       if (!(error instanceof TribError) || error instanceof KeysDiffer || error instanceof KeysStay)
         throw error;
+      if (error instanceof KeysDropped) throw await stopMove(step, error, context);
       const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
       if (next !== step) step = next;

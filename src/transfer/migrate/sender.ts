@@ -11,6 +11,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.ts';
 import { askSizes } from '../../survey/key-samples.ts';
 import { BatchSize } from './batch-size.ts';
 import type { SizeGuard } from './large-keys.ts';
@@ -24,6 +25,8 @@ interface SenderEnds {
   readonly source: NodeClient;
   readonly target: NodeClient;
   readonly lost?: AbortController | undefined;
+  /** The source has the keys in slots that it imports. */
+  readonly sourceImports?: boolean | undefined;
 }
 
 /**
@@ -118,17 +121,31 @@ export class Sender {
   }
 
   async #transmit(
-    { source, target }: SenderEnds,
+    { source, target, sourceImports = false }: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     batches: readonly (readonly Buffer[])[],
     next: readonly Command[],
   ): Promise<Reply[]> {
-    const { clock, moveOptions } = this.#context;
+    const { clock, moveOptions, guards, pace } = this.#context;
+    const { spotCheck } = guards.of(target);
+    // MIGRATE does not say which of its keys existed, so the source is asked for the sample in the same request.
+    const samples = batches.map((keys) => unseen(spotCheck.pick(keys), way.database ?? 0));
+    const questions = samples.map((sample) => presenceCommands(sample, sourceImports));
+    const asked = questions.flat();
+    if (asked.length > 0) for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
     const shared = { ...way, timeoutMs: Math.floor(moveOptions.timeoutMs / batches.length) };
-    const commands = [...batches.map((keys) => migrateCommand(shared, keys)), ...next];
+    const commands = [...asked, ...batches.map((keys) => migrateCommand(shared, keys)), ...next];
     const sentMs = clock.monotonicMs();
     const replies = await source.pipeline(commands, { timeoutMs: replyTimeoutMs(moveOptions.timeoutMs) });
     const nowMs = clock.monotonicMs();
+    const found = samples.map((sample, index) =>
+      presenceIn(sample, replies.splice(0, questions[index]?.length), sentMs, nowMs),
+    );
+    spotCheck.isDenied ||= found.some(({ isDenied }) => isDenied);
+    spotCheck.expect(
+      found.flatMap(({ present }, index) => (replies[index] instanceof ReplyError ? [] : present)),
+      sentMs,
+    );
     const arrivedMs = Math.min(nowMs, sentMs + source.occupancy.roundTripMs);
     target.occupancy.addWork(arrivedMs, nowMs);
     this.#pauseMs = this.#pauseFor(source, target);

@@ -220,10 +220,11 @@ export class SlotDrainer {
     replace: boolean,
     next: readonly Command[] = [],
   ): Promise<Reply[]> {
-    const { stream, target, targetForSource, lost } = this.#ends;
+    const { stream, target, targetForSource, lost, targetServes } = this.#ends;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
-    return this.#sender.send({ source: stream.in(database), target, lost }, way, batches, next);
+    const ends = { source: stream.in(database), target, lost, sourceImports: targetServes };
+    return this.#sender.send(ends, way, batches, next);
   }
 
   /** Throws TemporaryError for temporary errors, a TribError for others. */

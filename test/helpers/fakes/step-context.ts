@@ -1,13 +1,15 @@
 /** The context of a step that a test runs without a plan. */
+
 import { onTestFinished } from 'vitest';
 import type { ClientPool } from '../../../src/client/pool.ts';
+import { seededRandom } from '../../../src/core/random.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import type { StepContext } from '../../../src/runtime/context.ts';
 import { Guards } from '../../../src/runtime/guards/guards.ts';
 
 /** The guards are real, and no master fails over. */
 export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {
-  const guards = new Guards(pool, { mayEvict: () => false });
+  const guards = new Guards(pool, { mayEvict: () => false, keysFor: () => 0, random: seededRandom(1) });
   onTestFinished(() => guards.close());
   return {
     pool,

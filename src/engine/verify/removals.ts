@@ -1,0 +1,84 @@
+/** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+
+export interface Removals {
+  /** Keys that have expired or were evicted, and one for each call of a command that can remove a key. */
+  readonly counted: number;
+  /** False if one of these commands can remove several keys, or if the statistics have a gap. */
+  readonly isBound: boolean;
+}
+
+export const unknownRemovals: Removals = { counted: 0, isBound: false };
+
+/** Commands of trib, of replicas and of monitoring, and writes that only add. */
+const keepKeys = new Set(
+  [
+    'acl asking auth client cluster command config dbsize exec function hello info memory migrate multi ping psync',
+    'pttl publish pubsub randomkey replconf restore restore-asking scan select subscribe wait exists get',
+    'append decr decrby hincrby hmset hset hsetnx incr incrby lpush mset msetnx pfadd psetex rpush sadd set setbit',
+    'setex setnx xadd zadd zincrby',
+  ].flatMap((line) => line.split(' ')),
+);
+/** The commands of modules have a dot in their names. */
+const removeSeveral = /^(?:del|unlink|flushall|flushdb|sflush|swapdb|trimslots|debug|.*\..*)$/;
+const counters = ['expired_keys', 'expired_subkeys', 'expired_fields', 'evicted_keys'];
+
+/** Between two replies to INFO with its statistics of commands. */
+export async function askRemovals(
+  client: NodeClient,
+  before: InfoFields,
+  after: InfoFields,
+): Promise<Removals> {
+  const names = [...callsBetween(before, after).keys()].filter((name) => !keepKeys.has(name));
+  const reply =
+    names.length === 0 ? [] : await client.call(['COMMAND', 'INFO', ...names]).catch(ifFailed([]));
+  // The commands inside a script or a transaction are counted by their own names.
+  const reading = names.filter((name, index) => {
+    const description = Array.isArray(reply) ? reply[index] : undefined;
+    const flags = Array.isArray(description) ? description[2] : undefined;
+    return Array.isArray(flags) && name !== 'debug' && !flags.map(String).includes('write');
+  });
+  return removalsBetween(before, after, reading);
+}
+
+/** `reading`: further commands that remove no key. Pure. */
+export function removalsBetween(before: InfoFields, after: InfoFields, reading: readonly string[]): Removals {
+  if (!areContinuous(before, after)) return unknownRemovals;
+  const removing = [...callsBetween(before, after)].filter(
+    ([name]) => !keepKeys.has(name) && !reading.includes(name),
+  );
+  const grown = counters.map((name) => (infoNumber(after, name) ?? 0) - (infoNumber(before, name) ?? 0));
+  return {
+    counted: [...grown, ...removing.map(([, calls]) => calls)].reduce((sum, keys) => sum + keys, 0),
+    isBound: !removing.some(([name]) => removeSeveral.test(name)),
+  };
+}
+
+/** False after a restart or CONFIG RESETSTAT, and if a reply lacks the statistics. */
+export function areContinuous(before: InfoFields, after: InfoFields): boolean {
+  const calls = callsBetween(before, after);
+  return (
+    before.get('run_id') === after.get('run_id') &&
+    (calls.get('info') ?? 0) > 0 &&
+    // Counts itself after it has cleared the statistics.
+    callsOf('cmdstat_config|resetstat', after) === callsOf('cmdstat_config|resetstat', before) &&
+    [...calls.values()].every((count) => count > 0)
+  );
+}
+
+/** By command, without those that were not called. */
+export function callsBetween(before: InfoFields, after: InfoFields): Map<string, number> {
+  const calls = new Map<string, number>();
+  for (const field of new Set([...before.keys(), ...after.keys()])) {
+    const [, name] = /^cmdstat_([^|]+)/.exec(field) ?? [];
+    const count = name === undefined ? 0 : callsOf(field, after) - callsOf(field, before);
+    if (name !== undefined && count !== 0) calls.set(name, (calls.get(name) ?? 0) + count);
+  }
+  return calls;
+}
+
+function callsOf(field: string, info: InfoFields): number {
+  return Number(/^calls=(\d+)/.exec(info.get(field) ?? '')?.[1] ?? 0);
+}

@@ -1,0 +1,143 @@
+/**
+ * Looks on a target for a random sample of the keys that it has acknowledged.
+ *
+ * Clients delete keys at any time, so a missing key proves little. But only moments pass between the last sight of a key
+ * on its source and the look on its target. The keys that were there are asked for again after the same time, which shows
+ * how many vanish by themselves. Far more missing keys at the first look than at the second are a loss.
+ */
+import type { NodeClient } from '../../client/node-client.ts';
+import type { Clock, Timer } from '../../core/clock.ts';
+import type { Random } from '../../core/random.ts';
+import { addShares, chanceOf, noShare, type Share } from '../../core/shares.ts';
+import { askPresence, type Presence, type SeenKey } from '../../survey/key-presence.ts';
+
+/** For each target. docs/safety.md states the loss that this finds. */
+export const sampleSize = 2000;
+/** A difference with a lower chance is a loss. */
+export const lossChance = 1e-6;
+/** The longest wait for a second look. If more time has passed before the first, the second counts for less. */
+const longestWindowMs = 2000;
+
+export function shareOf({ present, missing }: Presence): Share {
+  return { asked: present.length + missing.length, missing: missing.length };
+}
+
+export class SpotCheck {
+  readonly #target: () => NodeClient;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  /** One key in this many is picked. */
+  #stride: number;
+  #picked = 0;
+  #toSkip: number;
+  readonly #looks = new Set<Promise<void>>();
+  readonly #controls = new Map<Timer, Promise<void>>();
+  /** The first and the second looks. */
+  arrivals: Share = noShare;
+  control: Share = noShare;
+  /** The keys that the target had at the first look, and those that it lacked. */
+  readonly present: SeenKey[] = [];
+  readonly missing: SeenKey[] = [];
+  /** The user may not look for keys on the source or the target. */
+  isDenied = false;
+
+  /** `expectedKeys`: about how many keys the target will receive. */
+  constructor(target: () => NodeClient, expectedKeys: number, clock: Clock, random: Random) {
+    this.#target = target;
+    this.#clock = clock;
+    this.#random = random;
+    this.#stride = Math.max(1, expectedKeys / sampleSize);
+    this.#toSkip = this.#nextGap();
+  }
+
+  /** The share of all keys that `pick` returns. */
+  get rate(): number {
+    return this.isDenied ? 0 : 1 / this.#stride;
+  }
+
+  get hasFoundLoss(): boolean {
+    return chanceOf(this.arrivals, this.control) < lossChance;
+  }
+
+  pick<T>(keys: readonly T[]): T[] {
+    const picked: T[] = [];
+    if (this.isDenied) return picked;
+    let at = this.#toSkip;
+    for (; at < keys.length; at += 1 + this.#nextGap()) {
+      picked.push(keys[at] as T);
+      // There are more keys than expected.
+      if (++this.#picked % (2 * sampleSize) === 0) this.#stride *= 4;
+    }
+    this.#toSkip = at - keys.length;
+    return picked;
+  }
+
+  /** At most `count` of the items, chosen at random. */
+  choose<T>(items: readonly T[], count: number): T[] {
+    const chosen = [...items];
+    for (let at = 0; at < Math.min(count, chosen.length); at++) {
+      const other = at + this.#random.below(chosen.length - at);
+      [chosen[at], chosen[other]] = [chosen[other] as T, chosen[at] as T];
+    }
+    return chosen.slice(0, count);
+  }
+
+  /** Looks, beside the work, for keys that existed at the monotonic time `seenMs` and were acknowledged since. */
+  expect(keys: readonly SeenKey[], seenMs: number): void {
+    if (keys.length === 0) return;
+    const looking = this.look(keys).then(({ present }) => {
+      this.#looks.delete(looking);
+      this.compareWith(present, this.#clock.monotonicMs() - seenMs);
+    });
+    this.#looks.add(looking);
+  }
+
+  async look(keys: readonly SeenKey[]): Promise<Presence> {
+    const found = await this.#ask(keys);
+    this.present.push(...found.present);
+    this.missing.push(...found.missing);
+    this.arrivals = addShares(this.arrivals, shareOf(found));
+    return found;
+  }
+
+  /** Counts how many of the keys, which the target has now, vanish within the time. */
+  compareWith(keys: readonly SeenKey[], windowMs: number): void {
+    if (keys.length === 0) return;
+    const weight = Math.min(1, longestWindowMs / windowMs);
+    let done = (): void => {};
+    const timer = this.#clock.after(Math.ceil(windowMs * weight), async () => {
+      const { asked, missing } = shareOf(await this.#ask(keys));
+      this.control = addShares(this.control, { asked: Math.ceil(asked * weight), missing });
+      this.#controls.delete(timer);
+      done();
+    });
+    this.#controls.set(
+      timer,
+      new Promise((resolve) => {
+        done = resolve;
+      }),
+    );
+  }
+
+  /** Waits for the first looks, and for the second ones if they can matter. */
+  async settle(): Promise<void> {
+    await Promise.all(this.#looks);
+    if (this.missing.length > 0) await Promise.all(this.#controls.values());
+  }
+
+  close(): void {
+    for (const timer of this.#controls.keys()) timer.cancel();
+  }
+
+  async #ask(keys: readonly SeenKey[]): Promise<Presence> {
+    const found = await askPresence(this.#target(), keys, this.#clock, true);
+    this.isDenied ||= found.isDenied;
+    return found;
+  }
+
+  /** Geometric, so that no pattern of losses can fall between the picks. */
+  #nextGap(): number {
+    const uniform = (1 + this.#random.below(2 ** 30)) / 2 ** 30;
+    return this.#stride === 1 ? 0 : Math.floor(Math.log(uniform) / Math.log(1 - 1 / this.#stride));
+  }
+}
