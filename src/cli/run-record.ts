@@ -1,7 +1,9 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
+
 import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
@@ -118,6 +120,8 @@ export class RunRecord {
   explain(error: unknown): unknown {
     const plan = this.#plan;
     if (!(error instanceof TribError) || plan === undefined || !this.#began) return error;
+    // A plan for servers outside a cluster is not kept.
+    if (this.topology !== undefined && isBlank(this.topology)) return error;
     const { left } = this;
     // The refusals of a sync say themselves whether and how to continue.
     if (left.length === 0 || (plan.operation === 'sync' && error.code === 'unsafe')) return error;

@@ -5,14 +5,16 @@
  * A run announces itself by the name of a connection to each node that it changes, and as a job on a Pub/Sub channel.
  * Either is enough, since ACL rules often deny one of them. Neither writes a key, and both end with the process.
  */
-import type { Reply } from '../client/command.ts';
+
+import { ifFailed, type Reply } from '../client/command.ts';
+import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { type ClusterNode, nameOfNode, type Topology } from '../cluster/topology.ts';
+import type { Topology } from '../cluster/topology.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
-import type { Plan } from '../plan/plan.ts';
+import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
-import { kindOf } from '../plan/steps/kinds.ts';
+import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseClients } from '../protocol/text/client-list.ts';
 import { Conflict } from '../runtime/conflict.ts';
@@ -37,7 +39,7 @@ export class Claim {
   readonly #topology: Topology;
   readonly #tools: Tools;
   readonly #pool: ClientPool;
-  readonly #nodes: readonly ClusterNode[];
+  readonly #nodes: readonly Peer[];
   #renewal: Timer | undefined;
   /** A node has listed this run among its clients. */
   #isListed = false;
@@ -48,7 +50,8 @@ export class Claim {
     this.#tools = tools;
     this.#pool = tools.pool.impatient();
     const ids = new Set(plan.steps.flatMap((step) => kindOf(step).changes(step, topology)));
-    this.#nodes = topology.nodes.filter(({ id, view }) => ids.has(id) && view !== undefined);
+    const answering = topology.nodes.filter(({ view }) => view !== undefined);
+    this.#nodes = [...answering, ...outsidersOf(plan.steps, topology)].filter(({ id }) => ids.has(id));
   }
 
   /** Lets other runs find this one until `release`. */
@@ -106,25 +109,22 @@ export class Claim {
     ];
   }
 
-  async #claimsOn(node: ClusterNode): Promise<Rival[]> {
+  async #claimsOn(node: Peer): Promise<Rival[]> {
     const list = await this.#ask(node, ['CLIENT', 'LIST']);
     return parseClients(String(list)).flatMap(({ id, name, address }) => {
       const [, family, operation, jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
       if (family !== familyOf(this.#plan)) return [];
       if (jobId === this.#tools.jobId) this.#isListed = true;
       if (jobId === undefined || jobId === this.#tools.jobId) return [];
-      const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfNode(node)}.`;
+      const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
       const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
       return [{ jobId, refusal: new Conflict(message, { hint }) }];
     });
   }
 
   /** Null if the node refuses or does not answer. */
-  #ask(node: ClusterNode, command: readonly string[]): Promise<Reply> {
-    return this.#pool
-      .at(node)
-      .call(command, { timeoutMs: replyTimeoutMs })
-      .catch(() => null);
+  #ask(node: Peer, command: readonly string[]): Promise<Reply> {
+    return this.#pool.at(node).call(command, { timeoutMs: replyTimeoutMs }).catch(ifFailed(null));
   }
 }
 

@@ -38,6 +38,7 @@ import { restart } from '../steps/restart/run.ts';
 import { loadFunctions } from '../steps/restore-files/load-functions.ts';
 import { restoreFiles } from '../steps/restore-files/run.ts';
 import { rollBack } from '../steps/roll-back.ts';
+import { sentinelFailover } from '../steps/sentinel-failover/run.ts';
 import { setConfigEpoch } from '../steps/set-config-epoch.ts';
 import { setNodeTimeout } from '../steps/set-node-timeout.ts';
 import { waitReplicaSync } from '../steps/wait-replica-sync.ts';
@@ -202,6 +203,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'copy-libraries': copyLibraries,
   failover,
   'take-over': takeOver,
+  'sentinel-failover': sentinelFailover,
   forget,
   join,
   'replica-failover': replicaFailover,

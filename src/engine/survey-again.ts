@@ -13,6 +13,7 @@ import {
 } from '../cluster/topology.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';
+import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { TribEvent } from '../runtime/events.ts';
@@ -30,6 +31,8 @@ export async function* surveyAgain(
   approved: Topology,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, Topology> {
+  // The plan is for servers outside a cluster.
+  if (isBlank(approved)) return approved;
   const impatient = pool.impatient();
   const now = await askEach(approved, impatient)
     .then((found) => withKeysBySlot(impatient, found))

@@ -1,6 +1,8 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isRefused } from '../client/dial.ts';
+import type { Peer } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
@@ -44,7 +46,7 @@ function isSetting(step: Step): step is SettingStep {
 
 /** Throws a TribError. */
 export async function setDirective(
-  node: NodeRef,
+  node: Peer,
   name: string,
   value: string,
   { pool }: Pick<Access, 'pool'>,
@@ -80,34 +82,46 @@ export async function displacementOf(
   const error: unknown = await pool
     .at(node)
     .connect()
-    .catch((cause: unknown) => cause);
+    .catch((cause: unknown) => (cause instanceof TribError ? cause : Promise.reject(cause)));
   return error instanceof OtherServer ? error : undefined;
 }
 
-/** Sets the directive on every reachable node. Reports the others with the required command. Throws no TribError. */
+/**
+ * Sets the directive on every reachable node. Reports the others with the required command, and returns false if one of
+ * them still runs. Throws no TribError.
+ */
 export async function setBack(
   nodes: readonly NodeRef[],
   name: string,
   value: string,
   context: Access,
-): Promise<void> {
-  await Promise.all(
-    nodes.map(async (node) => {
-      if ((await presenceOf(node, context)) === 'gone') {
-        const other = await displacementOf(node, context);
-        if (other === undefined) return;
-        const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
-        context.emit({ type: 'note', severity: 'warning', message });
-        return;
-      }
-      try {
-        await setDirective(node, name, value, context);
-      } catch (error) {
-        if (!(error instanceof TribError)) throw error;
-        const where = formatAddress(node.address);
-        const message = `${name} of ${where} was not restored to ${value}: ${error.message} When the node answers again, run: redis-cli -h ${node.address.host} -p ${node.address.port} config set ${name} ${value}`;
-        context.emit({ type: 'note', severity: 'warning', message });
-      }
-    }),
-  );
+): Promise<boolean> {
+  const restoring = nodes.map(async (node) => {
+    if ((await presenceOf(node, context)) !== 'gone') return restoreDirective(node, name, value, context);
+    const other = await displacementOf(node, context);
+    if (other === undefined) return true;
+    const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
+    context.emit({ type: 'note', severity: 'warning', message });
+    return true;
+  });
+  return !(await Promise.all(restoring)).includes(false);
+}
+
+/** Warns, and returns false, if the server refuses or does not answer. */
+export async function restoreDirective(
+  node: Peer,
+  name: string,
+  value: string,
+  context: Access,
+): Promise<boolean> {
+  try {
+    await setDirective(node, name, value, context);
+    return true;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    const { host, port } = node.address;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${value}`;
+    context.emit({ type: 'note', severity: 'warning', message });
+    return false;
+  }
 }

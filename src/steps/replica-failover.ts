@@ -26,12 +26,14 @@ export async function replicaFailover(
     await Promise.all(nodes.map(hold));
     return 'done';
   }
+  let isRestored = false;
   try {
     await Promise.all(nodes.map((node) => untilSynchronised(node, context)));
   } finally {
-    await setBack(nodes, noFailover, 'no', context);
+    isRestored = await setBack(nodes, noFailover, 'no', context);
   }
-  return 'done';
+  if (isRestored) return 'done';
+  throw new TribError('failed', `A replica still has ${noFailover} yes, so it would not replace its master.`);
 }
 
 /**

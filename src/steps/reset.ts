@@ -2,6 +2,7 @@
  * Resets a node that has left the cluster with CLUSTER RESET SOFT, which deletes the data of a replica, and
  * disconnects its clients. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
+
 import { ConnectionLost, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
@@ -12,13 +13,8 @@ import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-repl
 import type { StepContext } from '../runtime/context.ts';
 import { displacementOf, presenceOf } from '../runtime/temporary-settings.ts';
 import { askNode } from '../survey/ask-node.ts';
+import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
-
-/**
- * Disconnects clients. A remaining cluster client would accept the node's slot map, which is empty now: ioredis then
- * drops all its connections and fails pending commands. If CLIENT KILL is denied, the reset is still valid.
- */
-const killCommands = ['normal', 'pubsub'].map((type) => ['CLIENT', 'KILL', 'TYPE', type]);
 
 export async function reset({ node }: Reset, context: StepContext): Promise<'done' | 'already'> {
   const name = formatAddress(node.address);
@@ -49,9 +45,11 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
   const command = ['CLUSTER', 'RESET', gossipsForgottenNodes(versionFrom(view)) ? 'HARD' : 'SOFT'];
   const client = context.pool.at(node);
-  // Pipelined, so that no client gets a reply in between.
-  const [reply] = await client.pipeline([command, ...killCommands], { repeatable: true });
+  // Pipelined, so that no client gets the node's slot map, which is empty now: ioredis would drop all its connections
+  // and fail pending commands.
+  const [reply, ...ofKills] = await client.pipeline([command, ...killCommands], { repeatable: true });
   if (reply instanceof ReplyError) throw refusal(node.address, command, reply);
+  noteConnectedClients(client, ofKills, context);
   await emptyFiles(node, context);
   return 'done';
 }

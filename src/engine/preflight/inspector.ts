@@ -7,7 +7,8 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import type { End } from '../../plan/steps/step-kind.ts';
+import { outsidersOf } from '../../plan/steps/kinds.ts';
+import { type End, idsOf } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
@@ -55,12 +56,9 @@ export class Inspector {
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
       end.id === '' ? sources.at(external.get(nameOf(end)) ?? end, purpose) : pool.at(end, purpose);
-    // The survey of the cluster does not include them.
-    const joining = plan.steps.flatMap((step) =>
-      step.kind === 'join' && nodeById(topology, step.node.id) === undefined ? step.node.id : [],
-    );
+    const outsiders = idsOf(outsidersOf(plan.steps, topology));
     const answers = ({ id }: End): boolean =>
-      id === '' || joining.includes(id) || nodeById(topology, id)?.view !== undefined;
+      id === '' || outsiders.includes(id) || nodeById(topology, id)?.view !== undefined;
     const present = followFailovers(plan, topology);
     try {
       const dialect = await chooseDialect(present, topology, pool);

@@ -24,6 +24,7 @@ const argumentCounts: Readonly<Record<string, number>> = {
   'config|set': 2,
   'client|unpause': 0,
   dbsize: 0,
+  replicaof: 2,
   exec: 0,
 };
 /** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */

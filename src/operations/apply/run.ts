@@ -1,8 +1,9 @@
 /** Executes a saved plan, or what is left of it, with the present masters of the cluster. */
 
+import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
-import { nodeById, type Topology, viewsOf } from '../../cluster/topology.ts';
+import { type Topology, viewsOf } from '../../cluster/topology.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
@@ -12,7 +13,7 @@ import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
-import { kindOf } from '../../plan/steps/kinds.ts';
+import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { channel } from '../../runtime/channel.ts';
 import type { TribEvent } from '../../runtime/events.ts';
@@ -57,7 +58,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
 
 /** The plan with the nodes that answer at `seeds` at these addresses. */
 async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool): Promise<Plan> {
-  const answers = await Promise.all(seeds.map((seed) => findNodeAt(pool, seed).catch(() => [])));
+  const answers = await Promise.all(seeds.map((seed) => findNodeAt(pool, seed).catch(ifFailed([]))));
   const views = answers.flat();
   return views[0] === undefined ? plan : relocate(plan, mergeViews(views[0].address, views));
 }
@@ -105,12 +106,10 @@ function withoutDoneMoves(plan: Plan, topology: Topology): Plan {
 
 /** Adds nodes that are to join, which the cluster does not know yet. */
 async function withNewcomers(plan: Plan, topology: Topology, pool: ClientPool): Promise<Topology> {
-  const newcomers = plan.steps.flatMap((step) =>
-    step.kind === 'join' && nodeById(topology, step.node.id) === undefined ? [step.node] : [],
-  );
+  const newcomers = outsidersOf(plan.steps, topology);
   if (newcomers.length === 0) return topology;
   const asked = await Promise.all(
-    newcomers.map(({ address }) => findNodeAt(pool, address).catch(() => undefined)),
+    newcomers.map(({ address }) => findNodeAt(pool, address).catch(ifFailed(undefined))),
   );
   const views = asked.filter((view, index) => view?.id === newcomers[index]?.id);
   return withViews(topology, [...viewsOf(topology), ...views.filter((view) => view !== undefined)]);

@@ -4,12 +4,13 @@ import type { Output } from '../../cli/views/output.ts';
 import { closing } from '../../cli/views/plan-lines.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
   pipe: { finished: closing('The replica is now the master.') },
   terminal: {
     preview({ steps }) {
-      const { length } = promotedBy(steps);
+      const length = promotedBy(steps).length + stepsOf({ steps }, 'sentinel-failover').length;
       return {
         heading: length === 0 ? 'No failover is needed' : `Promote ${counted(length, 'replica')}`,
         steps: 'if-several',
@@ -31,5 +32,5 @@ export function placementOutput(awayFrom: string | undefined): Output {
 }
 
 function promotedBy(steps: readonly Step[]): string[] {
-  return steps.flatMap((step) => (step.kind === 'failover' ? [nameOfRef(step.replica)] : []));
+  return stepsOf({ steps }, 'failover').map(({ replica }) => nameOfRef(replica));
 }

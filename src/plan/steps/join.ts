@@ -16,6 +16,7 @@ export const joinKind: StepKind<Join> = {
     `connect ${nameOfRef(node)} to the ${members.length} nodes of the cluster, and wait until all know each other`,
   // A member that has left need not know the new node.
   needs: ({ node }) => [node],
+  outsiders: ({ node }) => [node],
   whyNot({ node, members }, topology) {
     const found = nodeById(topology, node.id);
     const view = found?.view;

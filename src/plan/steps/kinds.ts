@@ -1,5 +1,6 @@
 /** Lists all kinds of steps. */
 
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { activateMastersKind } from './activate-masters.ts';
 import { adoptKind } from './adopt.ts';
 import { assignSlotsKind } from './assign-slots.ts';
@@ -23,6 +24,7 @@ import { resetKind } from './reset.ts';
 import { failBackKind, restartKind } from './restart.ts';
 import { loadFunctionsKind, restoreFilesKind } from './restore-files.ts';
 import { rollBackKind } from './roll-back.ts';
+import { sentinelFailoverKind } from './sentinel-failover.ts';
 import { setConfigEpochKind } from './set-config-epoch.ts';
 import { setNodeTimeoutKind } from './set-node-timeout.ts';
 import type { NodeRef, StepKind } from './step-kind.ts';
@@ -47,6 +49,7 @@ export const stepKinds = {
   'copy-libraries': copyLibrariesKind,
   failover: failoverKind,
   'take-over': takeOverKind,
+  'sentinel-failover': sentinelFailoverKind,
   forget: forgetKind,
   join: joinKind,
   'replica-failover': replicaFailoverKind,
@@ -113,4 +116,12 @@ export function mastersIn(step: Step): NodeRef[] {
     return node;
   });
   return [...named.values()];
+}
+
+/** The servers that the steps use and the topology does not list, such as a node that is to join. */
+export function outsidersOf(steps: readonly Step[], topology: Topology): NodeRef[] {
+  const all = steps.flatMap((step) => kindOf(step).outsiders?.(step) ?? []);
+  return [...new Map(all.map((node) => [node.id, node])).values()].filter(
+    ({ id }) => nodeById(topology, id) === undefined,
+  );
 }

@@ -24,6 +24,8 @@ export interface StepKind<S> {
   describe(step: S): string;
   /** Nodes that must answer for the rest of the step; none if it is done. */
   needs(step: S, topology: Topology): readonly NodeRef[];
+  /** Servers that it uses although a survey of the cluster may not list them. */
+  outsiders?(step: S): readonly NodeRef[];
   /** Reasons why it can no longer be executed, a sentence each; empty if it can or is done. */
   whyNot(step: S, topology: Topology): string[];
   /** Commands without which it would stop halfway. The preflight adds those that carry the keys of its routes. */

@@ -17,6 +17,7 @@ type Trait =
   | 'hides-unowned-keys'
   | 'info-sections'
   | 'names-slot-counters'
+  | 'pauses-writes'
   | 'replicates-setslot'
   | 'takes-unclaimed-imports';
 
@@ -41,7 +42,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     { since: [4, 0], rdb: 8 },
     { since: [5, 0], rdb: 9 },
     { since: [6, 0], rdb: 9, tested: true },
-    { since: [6, 2], rdb: 9, tested: true, fixes: ['hands-over-only-writes'] },
+    { since: [6, 2], rdb: 9, tested: true, adds: ['pauses-writes'], fixes: ['hands-over-only-writes'] },
     {
       since: [7, 0],
       rdb: 10,
@@ -71,7 +72,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     {
       since: [7, 2],
       rdb: 11,
-      adds: ['announces-taken-slots', 'gossips-forgotten-nodes', 'info-sections'],
+      adds: ['announces-taken-slots', 'gossips-forgotten-nodes', 'info-sections', 'pauses-writes'],
       bugs: ['keeps-foreign-offset'],
     },
     {

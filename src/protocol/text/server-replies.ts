@@ -266,6 +266,16 @@ export function needsReplicasToWrite(info: InfoFields): boolean {
   return info.has('min_slaves_good_slaves');
 }
 
+/** CLIENT PAUSE with WRITE: Redis 6.2. */
+export function pausesWritesAlone(version: ServerVersion): boolean {
+  return hasTrait(version, 'pauses-writes');
+}
+
+/** The reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
+export function isFailoverInProgress(message: string): boolean {
+  return message.startsWith('INPROG');
+}
+
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
 export function takesInfoSections(version: ServerVersion): boolean {
   return hasTrait(version, 'info-sections');

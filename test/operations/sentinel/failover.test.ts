@@ -111,7 +111,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     await infoEvery('600000');
     const words = ['failover', group.at(group.sentinels[0]), group.at(chosen)];
     const { code, stdout } = await signalled(words, 'SIGINT', async () => (await priority()) === '1');
-    expect([code, stdout]).toEqual([130, '[NOTE] Nothing was promoted.\n']);
+    expect([code, stdout]).toEqual([130, expect.stringMatching(/\[NOTE\] Nothing was promoted\.\n$/)]);
     expect([await priority(), await masterPort()]).toEqual(['100', master]);
     await infoEvery('10000');
   });

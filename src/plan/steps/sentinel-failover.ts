@@ -1,0 +1,56 @@
+/** Plans the step that lets Sentinels promote a replica. Its servers belong to no cluster, and their IDs are run IDs. */
+import * as v from 'valibot';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+
+export interface SentinelFailover {
+  readonly kind: 'sentinel-failover';
+  readonly sentinels: readonly Address[];
+  /** The name under which they watch the master. */
+  readonly name: string;
+  readonly master: Address;
+  /** Undefined if the master does not answer. */
+  readonly masterId?: string | undefined;
+  /** The replicas of which one will be promoted. */
+  readonly contenders: readonly NodeRef[];
+  /** True if the operator has named the only contender. */
+  readonly isChosen: boolean;
+  /** Replicas whose replica-priority changes until the failover is done. */
+  readonly reordered: readonly NodeRef[];
+  /** Do not wait for the master. Writes that the replica has not received are lost. */
+  readonly force: boolean;
+}
+
+export const sentinelFailoverKind: StepKind<SentinelFailover> = {
+  schema: ({ address, node, nodes, text, flag }) => ({
+    sentinels: v.array(address),
+    name: text,
+    master: address,
+    masterId: v.optional(text),
+    contenders: v.pipe(v.array(node), v.nonEmpty('is empty')),
+    isChosen: flag,
+    reordered: nodes,
+    force: flag,
+  }),
+  describe: ({ contenders, master }) =>
+    `let the Sentinels promote ${contenders.length > 1 ? 'one of ' : ''}${contenders.map(nameOfRef).join(', ')} in place of ${formatAddress(master)}`,
+  needs: ({ contenders }) => contenders,
+  outsiders: (step) => [...masterOf(step), ...step.contenders, ...step.reordered],
+  // The step surveys the group itself.
+  whyNot: none,
+  rights: (step) => [
+    ...(step.force ? [] : on(masterOf(step), 'client|pause', 'replicaof')),
+    ...on(step.reordered, 'config|set'),
+  ],
+  routes: (step) => step.contenders.map((target) => ({ way: 'promote', source: masterOf(step)[0], target })),
+  changes: (step) => [...masterOf(step), ...step.contenders].map(({ id }) => id),
+  // Without `force` the replica gets all writes, and with it the operator accepts their loss.
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'alone',
+};
+
+function masterOf({ master, masterId }: SentinelFailover): NodeRef[] {
+  return masterId === undefined ? [] : [{ id: masterId, address: master, busPort: 0 }];
+}

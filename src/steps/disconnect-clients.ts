@@ -1,0 +1,31 @@
+/** Closes the connections of applications to a server, so that they ask where their data is now. */
+import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import type { Access } from '../runtime/context.ts';
+
+export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) => [
+  'CLIENT',
+  'KILL',
+  'TYPE',
+  type,
+]);
+
+export async function disconnectClients(client: NodeClient, access: Access): Promise<void> {
+  noteConnectedClients(
+    client,
+    await client.pipeline(killCommands, { repeatable: true }).catch(ifFailed([])),
+    access,
+  );
+}
+
+/** Tells the operator unless the replies to `killCommands` show that both have worked. */
+export function noteConnectedClients(
+  { address }: NodeClient,
+  replies: readonly Reply[],
+  { emit }: Access,
+): void {
+  if (replies.length > 0 && !replies.some((reply) => reply instanceof ReplyError)) return;
+  const message = `${formatAddress(address)} did not accept CLIENT KILL, so applications may still be connected to it.`;
+  emit({ type: 'note', severity: 'note', message });
+}

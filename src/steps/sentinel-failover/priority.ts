@@ -1,0 +1,52 @@
+/** Makes Sentinels prefer one replica. */
+import type { Peer } from '../../client/peer.ts';
+import { delay } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
+import type { StepContext } from '../../runtime/context.ts';
+import { nameOf, type Server } from '../../sentinel/group.ts';
+import { prioritiesFor, priorityOf } from '../../sentinel/promotion.ts';
+import type { ServerSettings } from './settings.ts';
+
+/** A Sentinel reads the priorities of replicas every ten seconds. */
+const priorityTimeoutMs = 25_000;
+const priorityName = 'replica-priority';
+
+interface Rivals {
+  /** Of the master. */
+  readonly name: string;
+  readonly candidates: readonly Server[];
+  readonly sentinel: Peer;
+}
+
+/** Returns false if the operator interrupts. Throws a TribError. */
+export async function prefer(
+  chosen: Server,
+  { name, candidates, sentinel }: Rivals,
+  settings: ServerSettings,
+  { pool, clock, signal, emit }: StepContext,
+): Promise<boolean> {
+  const changes = prioritiesFor(chosen, candidates);
+  if (changes.size === 0) return true;
+  for (const [server, priority] of changes)
+    await settings.set(server, priorityName, String(priorityOf(server)), String(priority));
+  const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
+  emit({ type: 'waiting', missing: 1, example });
+  const deadlineMs = clock.monotonicMs() + priorityTimeoutMs;
+  for (;;) {
+    const listed = parseInstances(
+      await pool.at(sentinel).demand(['SENTINEL', 'SLAVES', name], { repeatable: true }),
+    );
+    const priorities = new Map(
+      listed.map((one) => [formatAddress(instanceAddress(one)), instanceNumber(one, 'slave-priority')]),
+    );
+    const own = priorities.get(nameOf(chosen)) ?? 0;
+    priorities.delete(nameOf(chosen));
+    if (own > 0 && [...priorities.values()].every((other) => other === 0 || other > own)) return true;
+    if (signal?.aborted === true) return false;
+    if (clock.monotonicMs() > deadlineMs)
+      throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
+    await delay(clock, 100);
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * Lets Sentinels promote a replica without losing writes. Sentinels do not stop writes during a failover on request:
+ * trib pauses them on the master, lets the replicas catch up, and makes the old master a replica as soon as its
+ * successor is promoted.
+ */
+
+import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
+import { delay } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { isFailoverInProgress, pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
+import { type Access, defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import { askServer } from '../../survey/sentinels.ts';
+import { disconnectClients } from '../disconnect-clients.ts';
+import { rewriteConfig } from './settings.ts';
+
+/**
+ * Longest pause of writes. Sentinels send PUBLISH to the master, which waits like a write, so after a longer pause
+ * they would take the master for down.
+ */
+const longestPauseMs = 3000;
+const catchUpMs = 1500;
+const pollMs = 10;
+/** A replica that hangs must not hide that another one was promoted. */
+const replyMs = 500;
+
+export interface PromotionRequest {
+  /** Replicas that the Sentinels prefer, which must have all writes. */
+  readonly contenders: readonly Server[];
+  /** All replicas that could be promoted. */
+  readonly candidates: readonly Server[];
+  readonly sentinel: Peer;
+  /** Do not involve the master. */
+  readonly force: boolean;
+}
+
+/**
+ * Returns the new master. Throws a TribError, also if writes were lost; warns if that is unknown. Writes continue if
+ * nothing was promoted.
+ */
+export async function promote(
+  { name, master }: WatchedMaster,
+  { contenders, candidates, sentinel, force }: PromotionRequest,
+  access: Access,
+): Promise<Address> {
+  const { pool, clock, emit } = access;
+  const client = pool.at(master);
+  // A pause of all commands would stop the Sentinels too.
+  const pauses = !force && master.view !== undefined && pausesWritesAlone(versionFrom(master.view));
+  const pausedMs = clock.monotonicMs();
+  if (pauses) await client.demand(['CLIENT', 'PAUSE', longestPauseMs, 'WRITE'], { repeatable: true });
+  let successor: Server;
+  let lastOffset: number | undefined;
+  try {
+    if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
+    await startFailover(name, pool.at(sentinel));
+    successor = await untilPromoted(candidates, access);
+  } catch (error) {
+    if (pauses) await endPause(client, access);
+    throw error;
+  }
+  const demotedMs = master.view === undefined ? undefined : await demote(master, successor, force, access);
+  if (pauses) await endPause(client, access);
+  if (force) return successor.address;
+
+  // Writes continue when the pause ends, whatever the Sentinels have done by then.
+  const wasPaused = pauses && demotedMs !== undefined && demotedMs - pausedMs < longestPauseMs;
+  if (!wasPaused) {
+    const message = `Writes to ${nameOf(master)} during the failover may be lost: they were not paused, which takes Redis 6.2, or not for long enough.`;
+    emit({ type: 'note', severity: 'warning', message });
+  }
+  if (lastOffset !== undefined && !contenders.includes(successor))
+    await refuseGap(successor, lastOffset, access);
+  return successor.address;
+}
+
+/** Does what the Sentinels would do ten seconds later. Returns the time at which the master had become a replica. */
+async function demote(
+  master: Server,
+  successor: Server,
+  force: boolean,
+  access: Access,
+): Promise<number | undefined> {
+  const { host, port } = successor.address;
+  const client = access.pool.at(master);
+  try {
+    await client.demand(['REPLICAOF', host, port], { repeatable: true });
+  } catch (cause) {
+    if (!(cause instanceof TribError)) throw cause;
+    await disconnectClients(client, access);
+    const message = `${nameOf(successor)} was promoted, but ${nameOf(master)} is still a master. Writes that it accepts until the Sentinels make it a replica are lost. ${cause.message}`;
+    if (!force)
+      throw new TribError('failed', message, {
+        cause,
+        hint: `To end that at once, run REPLICAOF ${host} ${port} on it.`,
+      });
+    access.emit({ type: 'note', severity: 'warning', message });
+    return undefined;
+  }
+  const demotedMs = access.clock.monotonicMs();
+  await rewriteConfig(master, 'its role as the master', access);
+  // Closed connections make clients ask for the new master.
+  await disconnectClients(client, access);
+  return demotedMs;
+}
+
+async function endPause(client: NodeClient, { emit }: Access): Promise<void> {
+  if ((await client.call(['CLIENT', 'UNPAUSE'], { repeatable: true }).catch(ifFailed(null))) !== null) return;
+  const message = `${nameOf(client)} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${longestPauseMs / 1000} s.`;
+  emit({ type: 'note', severity: 'note', message });
+}
+
+/** For a replica that trib did not wait for. */
+async function refuseGap(successor: Server, lastOffset: number, { pool }: Access): Promise<void> {
+  const reply = await pool.at(successor).demand(['INFO', 'replication'], { repeatable: true });
+  const lacking = lastOffset + 1 - (infoNumber(parseInfo(String(reply)), 'second_repl_offset') ?? 0);
+  if (lacking > 0)
+    throw new TribError(
+      'failed',
+      `The Sentinels promoted ${nameOf(successor)}, which lacked the last ${lacking} bytes of writes. These are lost.`,
+    );
+}
+
+/** Returns the offset of the master's last write. */
+async function untilCaughtUp(
+  master: Server,
+  candidates: readonly Server[],
+  { pool, clock }: Access,
+): Promise<number> {
+  const { offset: goal } = await askServer(pool, master);
+  if (goal === undefined)
+    throw new TribError('unsafe', `${nameOf(master)} does not report its replication offset.`);
+  const deadlineMs = clock.monotonicMs() + catchUpMs;
+  for (const replica of candidates) {
+    for (;;) {
+      const { offset = 0 } = await askServer(pool, replica);
+      if (offset >= goal) break;
+      if (clock.monotonicMs() > deadlineMs)
+        throw new TribError('unsafe', `${nameOf(replica)} is ${goal - offset} bytes behind its master.`, {
+          hint: 'Nothing was promoted. Try again when it has caught up.',
+        });
+      await delay(clock, pollMs);
+    }
+  }
+  return goal;
+}
+
+async function startFailover(name: string, sentinel: NodeClient): Promise<void> {
+  const command = ['SENTINEL', 'FAILOVER', name];
+  // If the reply is lost, the failover may have begun, and then the master must stay paused.
+  const [reply] = await sentinel.pipeline([command]).catch((error: unknown) => {
+    if (!(error instanceof ConnectionLost)) throw error;
+    return sentinel.pipeline([command]).catch((cause: unknown) => {
+      if (!(cause instanceof TribError)) throw cause;
+      const hint = `The failover may have begun. Then writes to the old master are lost until it is a replica. See trib check ${nameOf(sentinel)}`;
+      throw new TribError(cause.code, cause.message, { cause, hint });
+    });
+  });
+  if (!(reply instanceof ReplyError) || isFailoverInProgress(reply.message)) return;
+  throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${reply.message}`);
+}
+
+/** Returns the first candidate that is a master. Throws a TribError ("timeout"). */
+async function untilPromoted(candidates: readonly Server[], { pool, clock }: Access): Promise<Server> {
+  const deadlineMs = clock.monotonicMs() + defaultJoinTimeoutMs;
+  while (clock.monotonicMs() < deadlineMs) {
+    const views = await Promise.all(
+      candidates.map((server) => askServer(pool, server, replyMs).catch(ifFailed(undefined))),
+    );
+    const at = views.findIndex((view) => view?.role === 'master');
+    const promoted = candidates[at];
+    if (promoted !== undefined) return promoted;
+    await delay(clock, pollMs);
+  }
+  throw new TribError('timeout', `None of ${namesOf(candidates)} was promoted.`, {
+    hint: 'See the log of the Sentinel.',
+  });
+}

@@ -1,0 +1,52 @@
+/** Changes settings of servers that Sentinels watch for a short time, and restores them. */
+import { ReplyError } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
+import type { Access } from '../../runtime/context.ts';
+import { restoreDirective, setDirective } from '../../runtime/temporary-settings.ts';
+
+interface Change {
+  readonly server: Peer;
+  readonly name: string;
+  readonly before: string;
+}
+
+export class ServerSettings {
+  readonly #access: Access;
+  readonly #changes: Change[] = [];
+
+  constructor(access: Access) {
+    this.#access = access;
+  }
+
+  /** Throws a TribError. */
+  async set(server: Peer, name: string, before: string, value: string): Promise<void> {
+    this.#changes.push({ server, name, before });
+    await setDirective(server, name, value, this.#access);
+  }
+
+  /** Warns of each setting that could not be restored, and then returns false. */
+  async restore(): Promise<boolean> {
+    const restoring = this.#changes.splice(0).map(async ({ server, name, before }) => {
+      if (!(await restoreDirective(server, name, before, this.#access))) return false;
+      // Sentinels save the configuration during a failover.
+      await rewriteConfig(server, `the changed ${name}`, this.#access);
+      return true;
+    });
+    return !(await Promise.all(restoring)).includes(false);
+  }
+}
+
+/** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
+export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Access): Promise<void> {
+  try {
+    await pool.at(server).call(['CONFIG', 'REWRITE'], { repeatable: true });
+  } catch (error) {
+    if (!(error instanceof TribError || error instanceof ReplyError)) throw error;
+    if (hasNoConfigFile(error.message)) return;
+    const message = `The configuration file of ${formatAddress(server.address)} may still have ${outdated}, because CONFIG REWRITE failed: ${error.message}`;
+    emit({ type: 'note', severity: 'warning', message });
+  }
+}
