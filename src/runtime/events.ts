@@ -194,6 +194,8 @@ export type TribEvent =
       readonly already: number;
       readonly expired: number;
       readonly differing: readonly string[];
+      /** Keys whose values the cluster cannot read; absent if there are none. */
+      readonly rejected?: readonly string[];
     }
   /** The state of a sync, four times a second. */
   | ({ readonly type: 'sync-progress' } & SyncProgress)

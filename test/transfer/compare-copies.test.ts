@@ -35,6 +35,7 @@ describeOn(allServers, (engine) => {
     const found = await compareCopies(
       { source, target },
       keys.map((key) => Buffer.from(key)),
+      systemClock,
     );
     return Object.fromEntries(Object.entries(found).map(([name, list]) => [name, list.map(String)]));
   }

@@ -1,11 +1,8 @@
-/** Compares the two states of a key, and collects the results of a comparison. Pure. */
+/** Collects the results of a comparison. Pure. */
 
-import { BytesError } from '../../core/bytes.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import type { DataDifference, Verification } from '../../plan/reports.ts';
-import { differenceOf } from '../../protocol/rdb/difference.ts';
-import { REDIS_8_VERSION } from '../../protocol/rdb/version.ts';
-import { type Entry, entryFor } from '../../transfer/write/entries.ts';
+import { type Copy, differenceBetween } from '../../transfer/copy-difference.ts';
 
 const maxNames = 10_000;
 
@@ -26,15 +23,12 @@ export class Findings {
   }
 
   /** Undefined if the two are equal at `nowMs` (Unix ms). */
-  differenceBetween(source: Entry, target: Entry, nowMs: number): DataDifference['kind'] | undefined {
-    // Within the tolerance, one side may have expired already.
-    const soonMs = nowMs + this.#ttlToleranceMs;
-    if (source.object === undefined) return isGone(target, soonMs) ? undefined : 'extra';
-    if (target.object === undefined) return isGone(source, soonMs) ? undefined : 'missing';
-    const ofValue = differenceOf(source.object, target.object, nowMs);
-    const [from, to] = [source.expireAtMs, target.expireAtMs];
-    const isNear = from === to || (from !== -1 && to !== -1 && Math.abs(from - to) <= this.#ttlToleranceMs);
-    return ofValue ?? (isNear ? undefined : 'ttl');
+  differenceBetween(source: Copy, target: Copy, nowMs: number): DataDifference['kind'] | undefined {
+    return differenceBetween(source, target, {
+      nowMs,
+      toleranceMs: this.#ttlToleranceMs,
+      ignoresReads: true,
+    });
   }
 
   addDifference(name: string, kind: DataDifference['kind']): void {
@@ -55,15 +49,5 @@ export class Findings {
       changingCount: this.#changing.size + this.#unnamed.changing,
       changing: [...this.#changing].sort(),
     };
-  }
-}
-
-/** Also true if the key or all of its fields have expired. */
-function isGone(entry: Entry, nowMs: number): boolean {
-  try {
-    return entryFor(REDIS_8_VERSION, entry, nowMs).object === undefined;
-  } catch (error) {
-    if (error instanceof BytesError) return false;
-    throw error;
   }
 }

@@ -1,14 +1,16 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
 import { BytesError } from '../../core/bytes.ts';
 import type { RdbStream, RdbValue } from './objects.ts';
-import { decodeObject, isSameObject, type RawObject } from './raw-object.ts';
+import { decodeObject, type RawObject } from './raw-object.ts';
 import { isSameValue } from './same-value.ts';
 
 export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
 
-/** Undefined if `b` is a copy of `a`. Ignores hash fields that expired before `nowMs` (Unix ms). */
+/**
+ * For values that `isSameObject` tells apart. Undefined if `b` is a copy of `a` all the same. Ignores hash fields that
+ * expired before `nowMs` (Unix ms).
+ */
 export function differenceOf(a: RawObject, b: RawObject, nowMs: number): ValueDifference | undefined {
-  if (isSameObject(a, b, nowMs)) return undefined;
   try {
     return differenceOfValues(decodeObject(a), decodeObject(b), nowMs);
   } catch (error) {

@@ -10,7 +10,13 @@ import type { Peer } from '../../client/peer.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { isReadOnly, isUnknownCommand, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import {
+  isAccessDenied,
+  isReadOnly,
+  isUnknownCommand,
+  isUnreadablePayload,
+  isUnreadableVersion,
+} from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
@@ -19,6 +25,8 @@ import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts
 import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../transfer/migrate/migrate.ts';
 import { Patience } from '../../transfer/migrate/patience.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
+import { commandsOfReading } from '../../transfer/read-copies.ts';
+import { tryRefresh } from '../../transfer/write/try-refresh.ts';
 import type { Batch } from './key-queue.ts';
 import { newerSource } from './payload-check.ts';
 import { wrongRoute } from './route.ts';
@@ -34,8 +42,11 @@ const minKeys = 32;
 export interface LeftKey {
   readonly key: Buffer;
   readonly database: number;
-  /** "differs": the cluster has it with another value or time to live. The other reasons concern its size. */
-  readonly why: StayingKey['why'] | 'differs';
+  /**
+   * "differs": the cluster has it with another value or time to live. "rejected": the cluster cannot read its value.
+   * The other reasons concern its size.
+   */
+  readonly why: StayingKey['why'] | 'differs' | 'rejected';
 }
 
 export interface KeysMigrated {
@@ -44,6 +55,9 @@ export interface KeysMigrated {
   already: number;
   readonly left: LeftKey[];
 }
+
+/** "rejected": the target cannot read some of the values. MIGRATE has sent the others, and does not name the key. */
+type Outcome = Verdict | 'rejected';
 
 /** Thrown for a key of an open slot, which has to wait. */
 class SlotOpen extends TemporaryError {
@@ -63,7 +77,9 @@ export class Migrator {
   readonly #guard: SizeGuard;
   readonly #copy: boolean;
   readonly #sender: Sender;
-  readonly #differing = new Set<string>();
+  /** The reason for each key of `result.left`, by its name. */
+  readonly #left = new Map<string, LeftKey['why']>();
+  #hasTransactions = false;
   /** Resolves when the source is known to reach the cluster. */
   #route: Promise<void> | undefined;
   /** The key that was copied to find that out. */
@@ -123,7 +139,7 @@ export class Migrator {
         await patience.pause();
       }
       if (groups.length > 0 || later.length === 0) continue;
-      await this.#router.refresh().catch(() => {});
+      await tryRefresh(this.#router);
       groups = this.#byOwner({ ...group, keys: later });
       later = [];
     }
@@ -144,10 +160,13 @@ export class Migrator {
   /** Returns the keys that did not fit into one MIGRATE. */
   async #sendOnce(source: NodeClient, batch: Batch): Promise<readonly Buffer[]> {
     const { database, keys } = batch;
+    const [first] = keys;
+    if (first !== undefined && this.#left.get(keyName({ key: first, database })) === 'rejected')
+      return keys.slice(1);
     const maxKeys = this.#context.guards.of(batch.target).maxBatchKeys;
     const { now, stays } = await this.#guard.fit(keys.slice(0, maxKeys), database);
     if (now.length === 0 && stays !== undefined) {
-      this.result.left.push({ ...stays, database });
+      this.#leave({ ...stays, database });
       return keys.slice(1);
     }
     const portion = { ...batch, keys: now };
@@ -159,9 +178,11 @@ export class Migrator {
       throw error;
     });
     await this.#route;
-    const verdict = await this.#migrate(source, portion, this.#context.moveOptions.replace);
+    const { replace } = this.#context.moveOptions;
+    const verdict = await this.#migrate(source, portion, replace);
     if (verdict === 'moved') this.#countWritten(portion);
     if (verdict === 'busy') await this.#settleBusy(source, portion);
+    if (verdict === 'rejected') await this.#settleRejected(source, portion, replace);
     return keys.slice(now.length);
   }
 
@@ -169,8 +190,14 @@ export class Migrator {
   async #tryRoute(source: NodeClient, batch: Batch): Promise<void> {
     const { target, database, keys } = batch;
     const verdict = await this.#migrate(source, batch, false, true);
+    if (verdict === 'rejected') {
+      for (const key of keys) this.#leave({ key, database, why: 'rejected' });
+      throw new TemporaryError('the cluster has rejected the key with which trib tried the route');
+    }
     const exists = ['EXISTS', ...keys];
     const [arrived] = await this.#context.pool.at(target).in(database).pipeline([exists]);
+    if (arrived instanceof ReplyError && isAccessDenied(arrived.message))
+      throw refusal(target.address, exists, arrived);
     if (verdict === 'moved') this.#tried = keys[0];
     if (verdict !== 'gone' && arrived === 1) return;
     // The key has expired or its slot is moving, so it shows nothing.
@@ -190,12 +217,17 @@ export class Migrator {
    */
   async #settleBusy(source: NodeClient, batch: Batch): Promise<void> {
     const { target, database, keys } = batch;
+    if (!this.#copy && !this.#hasTransactions) {
+      // If MULTI were refused, the deletion behind it would run whatever clients have written.
+      await source.demandAll([['MULTI'], ['EXEC']]);
+      this.#hasTransactions = true;
+    }
     const connection = await source.connect();
     if (!this.#copy) await source.demand(['WATCH', ...keys]);
     const ends = { source, target: this.#context.pool.at(target).in(database) };
-    const own = ['DUMP', 'PTTL', 'WATCH', 'UNWATCH', this.#deletion];
+    const own = [...commandsOfReading, 'WATCH', 'UNWATCH', this.#deletion];
     for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
-    const { equal, differing, missing } = await compareCopies(ends, keys);
+    const { equal, differing, missing } = await compareCopies(ends, keys, this.#context.clock);
     if (!this.#copy) {
       // WATCH applies only to its own connection.
       if ((await source.connect()) !== connection) throw new TemporaryError('the connection was lost');
@@ -205,12 +237,7 @@ export class Migrator {
     // Keys no longer on the source arrived with this MIGRATE.
     const gone = keys.filter((key) => !compared.has(key));
     this.#countWritten({ ...batch, keys: gone });
-    for (const key of differing) {
-      const name = `${database} ${key.latin1Slice()}`;
-      // SCAN may list a key twice, and a batch may be sent again.
-      if (!this.#differing.has(name)) this.result.left.push({ key, database, why: 'differs' });
-      this.#differing.add(name);
-    }
+    for (const key of differing) this.#leave({ key, database, why: 'differs' });
     const tried = equal.filter((key) => this.#tried?.equals(key));
     this.#countWritten({ ...batch, keys: tried });
     this.result.already += equal.length - tried.length;
@@ -219,6 +246,25 @@ export class Migrator {
     const verdict = await this.#migrate(source, rest, false);
     if (verdict === 'busy') throw new TemporaryError('clients are writing the same keys to the cluster');
     if (verdict === 'moved') this.#countWritten(rest);
+    if (verdict === 'rejected') await this.#settleRejected(source, rest, false);
+  }
+
+  /** Sends each key alone, to find those whose values the target has rejected. */
+  async #settleRejected(source: NodeClient, batch: Batch, replace: boolean): Promise<void> {
+    for (const key of batch.keys) {
+      const single = { ...batch, keys: [key] };
+      const verdict = await this.#migrate(source, single, replace);
+      if (verdict === 'rejected') this.#leave({ key, database: batch.database, why: 'rejected' });
+      else if (verdict === 'busy') await this.#settleBusy(source, single);
+      // A key that is no longer on the source arrived with the whole batch.
+      else this.#countWritten(single);
+    }
+  }
+
+  /** SCAN may list a key twice, and a batch may be sent again. */
+  #leave(left: LeftKey): void {
+    if (!this.#left.has(keyName(left))) this.result.left.push(left);
+    this.#left.set(keyName(left), left.why);
   }
 
   /** Deletes watched keys, unless they changed after the comparison. Ends the watch. */
@@ -228,7 +274,7 @@ export class Migrator {
       return;
     }
     const replies = await source.pipeline([['MULTI'], [this.#deletion, ...keys], ['EXEC']]);
-    const refused = replies.find((reply) => reply instanceof ReplyError);
+    const refused = replies.flat().find((reply) => reply instanceof ReplyError);
     if (refused instanceof ReplyError) {
       if (this.#deletion === 'DEL' || !isUnknownCommand(refused.message))
         throw refusal(source.address, [this.#deletion], refused);
@@ -245,7 +291,7 @@ export class Migrator {
     { target, database, keys }: Batch,
     replace: boolean,
     copy = this.#copy,
-  ): Promise<Verdict> {
+  ): Promise<Outcome> {
     const { pace, pool, signal } = this.#context;
     const client = pool.at(target);
     // Connect first: this shows whether the target needs the password.
@@ -257,6 +303,7 @@ export class Migrator {
     const [reply = null] = await this.#sender.send({ source, target: client }, way, [keys]);
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
+    if (reply instanceof ReplyError && isUnreadablePayload(reply.message)) return 'rejected';
     return this.#judge(reply, source.address, target);
   }
 

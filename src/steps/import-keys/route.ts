@@ -43,10 +43,11 @@ export async function isInDoubt({ source, sources, masters, router, pool }: Rout
     own
       .at(master)
       .connect(strangerTimeoutMs)
-      .catch((error: unknown) => error),
+      .catch((error: unknown) => (error instanceof TribError ? error : Promise.reject(error))),
   );
-  const other = (await Promise.all(answers)).find((answer) => answer instanceof OtherServer);
-  own.close();
+  const other = (await Promise.all(answers).finally(() => own.close())).find(
+    (answer) => answer instanceof OtherServer,
+  );
   if (other !== undefined) throw wrongRoute(other.message, 'No key was sent.');
   // A forwarded port may have the number of the original.
   return (

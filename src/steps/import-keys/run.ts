@@ -124,7 +124,15 @@ async function allOrFirstError(tasks: readonly Promise<void>[], stop: () => void
 
 function settle({ written, already, left }: KeysMigrated, context: StepContext): void {
   const differing = left.filter(({ why }) => why === 'differs').map(keyName);
-  context.emit({ type: 'keys-settled', written, already, expired: 0, differing });
+  const rejected = left.filter(({ why }) => why === 'rejected').map(keyName);
+  context.emit({
+    type: 'keys-settled',
+    written,
+    already,
+    expired: 0,
+    differing,
+    ...(rejected.length > 0 && { rejected }),
+  });
 }
 
 /** Messages about keys that were not imported, and how to import them. */
@@ -132,6 +140,10 @@ const reasons: Readonly<Record<LeftKey['why'], { readonly text: string; readonly
   differs: {
     text: 'exist in the cluster with another value or time to live and were not imported:',
     hint: 'Delete the wrong copies, or import again with --replace to keep the values of the source.',
+  },
+  rejected: {
+    text: 'have a value that the cluster rejects and were not imported:',
+    hint: 'A rejected value is malformed, or needs a module or a newer server.',
   },
   'too large': {
     text: 'are so large that importing them would block a master long enough to cause a failover:',
@@ -147,7 +159,7 @@ function refuseLeftovers({ left }: KeysMigrated, { source }: ImportKeys): void {
   if (left.length === 0) return;
   const lines: string[] = [];
   const hints = [`All other keys were imported. These are unchanged on ${formatAddress(source)}.`];
-  for (const why of ['differs', 'too large', 'skipped'] as const) {
+  for (const why of ['differs', 'rejected', 'too large', 'skipped'] as const) {
     const names = left.filter((key) => key.why === why).map(keyName);
     if (names.length === 0) continue;
     lines.push(`*** ${names.length} key(s) ${reasons[why].text}`, ...keyLines(names));

@@ -6,20 +6,26 @@
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
+import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { openRouter } from '../../survey/key-router.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { entryFor } from '../../transfer/write/entries.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import { earliestClock } from '../../transfer/server-clock.ts';
+import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;
 const progressEveryMs = 100;
 
-/** Throws a TribError ("unsafe") at the end if keys exist with other values, and Interrupted. */
+/**
+ * Throws Interrupted, or a TribError at the end: "unsafe" if keys exist with other values, "failed" if the cluster has
+ * only rejected values.
+ */
 export async function restoreFiles(
   { files, masters, allDatabases = false }: RestoreFiles,
   context: StepContext,
@@ -27,15 +33,30 @@ export async function restoreFiles(
   for (const file of files) await refuseChanged(file);
   const router = await openRouter(context.pool, masters);
   const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, masters));
-  const writer = new KeyWriter({ router, payloadVersion, replace: context.moveOptions.replace }, context);
-  const restoring = new Restoring({ files, allDatabases, payloadVersion }, writer, context);
+  const { nowMs, unknown } = await earliestClock(
+    masters.map((master) => context.pool.at(master)),
+    context.clock,
+  );
+  if (unknown !== undefined && !takesRestoreOptions(payloadVersion)) throw unknown;
+  const rejected = new Map<string, string>();
+  const onUnreadable = (entry: Entry, reply: string): void => void rejected.set(nameOfKey(entry), reply);
+  const { replace } = context.moveOptions;
+  const writer = new KeyWriter({ router, payloadVersion, replace, nowMs, onUnreadable }, context);
+  const restoring = new Restoring({ files, allDatabases, payloadVersion, nowMs }, writer, context);
   const { written, already, expired, differing } = await restoring.run();
   await untilReplicated(context);
   // Several files may contain the same key.
   const names = [...new Set(differing.map((key) => escapeBytes(key)))];
-  context.emit({ type: 'keys-settled', written, already, expired, differing: names });
+  context.emit({
+    type: 'keys-settled',
+    written,
+    already,
+    expired,
+    differing: names,
+    ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
+  });
   if (context.signal?.aborted === true) throw new Interrupted();
-  if (names.length > 0) throw keysDiffer(names);
+  if (names.length > 0 || rejected.size > 0) throw notRestored(names, rejected);
   return written > 0 ? 'done' : 'already';
 }
 
@@ -44,6 +65,8 @@ interface Request {
   readonly allDatabases: boolean;
   /** The newest payload version that every master accepts. */
   readonly payloadVersion: number;
+  /** Unix ms on the clock of the masters. */
+  readonly nowMs: () => number;
 }
 
 class Restoring {
@@ -93,7 +116,7 @@ class Restoring {
     const { clock, pace, signal } = this.#context;
     for await (const items of readItems(file)) {
       await pace?.pass(items.length, signal);
-      const nowMs = clock.nowMs();
+      const nowMs = this.#request.nowMs();
       if (this.#ends) return;
       for (const item of items) {
         if (item.kind !== 'key' || (item.key.db !== 0 && !this.#request.allDatabases)) continue;
@@ -118,15 +141,27 @@ class Restoring {
   }
 }
 
-function keysDiffer(names: readonly string[]): TribError {
-  return new TribError(
-    'unsafe',
-    [
-      `*** ${names.length} key(s) exist in the cluster with another value or time to live and were not restored:`,
-      ...keyLines(names),
-    ].join('\n'),
-    {
-      hint: 'All other keys were restored. To overwrite these too, restore again with --replace.',
-    },
-  );
+/** `rejected`: the reply for each name. */
+function notRestored(differing: readonly string[], rejected: ReadonlyMap<string, string>): TribError {
+  const lines: string[] = [];
+  const hints = ['All other keys were restored.'];
+  if (differing.length > 0) {
+    lines.push(
+      `*** ${differing.length} key(s) exist in the cluster with another value or time to live and were not restored:`,
+      ...keyLines(differing),
+    );
+    hints.push('To overwrite these too, restore again with --replace.');
+  }
+  if (rejected.size > 0) {
+    lines.push(
+      `*** ${rejected.size} key(s) have a value that the cluster rejects and were not restored:`,
+      ...keyLines(Array.from(rejected, ([name, reply]) => `${name}: ${reply}`)),
+    );
+    hints.push(
+      'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
+    );
+  }
+  return new TribError(differing.length > 0 ? 'unsafe' : 'failed', lines.join('\n'), {
+    hint: hints.join(' '),
+  });
 }

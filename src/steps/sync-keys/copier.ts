@@ -57,13 +57,19 @@ export class Copier {
 
   /** Without a pace in `context` nothing is deferred. */
   constructor(parts: CopierParts, context: StepContext) {
-    const { target, obstacles } = parts;
+    const { source, target, obstacles } = parts;
     this.#parts = parts;
     this.#context = context;
     const onUnreadable = (entry: Entry, reply: string): void =>
       obstacles.add(entry, `The target cannot read the value, perhaps for want of a module (${reply})`);
     this.#writer = new KeyWriter(
-      { router: target.data.router, payloadVersion: target.payloadVersion, replace: true, onUnreadable },
+      {
+        router: target.data.router,
+        payloadVersion: target.payloadVersion,
+        replace: true,
+        nowMs: () => source.nowMs,
+        onUnreadable,
+      },
       { ...context, pool: target.data.pool },
     );
   }

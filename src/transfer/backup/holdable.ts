@@ -17,6 +17,7 @@ import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { hasFunctions, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
+import { earliestClock, type ServerClock } from '../server-clock.ts';
 import { commonPayloadVersion, formatsOf, type ServerFormat } from './formats.ts';
 
 interface Obstacle {
@@ -40,7 +41,7 @@ const maxNames = 20;
 
 export class Holdable {
   readonly #pool: ClientPool;
-  readonly #clock: Clock;
+  readonly #clock: ServerClock;
   readonly #masters: readonly Master[];
   readonly #formats: readonly ServerFormat[];
   readonly #payloadVersion: number;
@@ -50,7 +51,7 @@ export class Holdable {
 
   private constructor(
     pool: ClientPool,
-    clock: Clock,
+    clock: ServerClock,
     masters: readonly Master[],
     formats: readonly ServerFormat[],
   ) {
@@ -63,7 +64,11 @@ export class Holdable {
 
   /** Throws a TribError. */
   static async in(masters: readonly Master[], pool: ClientPool, clock: Clock): Promise<Holdable> {
-    return new Holdable(pool, clock, masters, await formatsOf(pool, masters));
+    const serverClock = await earliestClock(
+      masters.map((master) => pool.at(master)),
+      clock,
+    );
+    return new Holdable(pool, serverClock, masters, await formatsOf(pool, masters));
   }
 
   /** Returns a promise only if a node must be queried. This is rare, and there are many keys. */

@@ -14,9 +14,10 @@ import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
+import { clockOf } from '../server-clock.ts';
 import { groupByPlace, type KeyName } from '../write/entries.ts';
 import { finderFor } from './find-shards.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
@@ -56,6 +57,7 @@ export class DataSet {
   #signature = '';
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<readonly Shard[]> | undefined;
+  #isClockKnown = true;
   looks = 0;
   /** How far the clock of the servers is ahead of ours. */
   clockAheadMs = 0;
@@ -102,9 +104,9 @@ export class DataSet {
     ];
   }
 
-  /** The time by which the servers let keys expire. */
+  /** The time by which the servers let keys expire; 0 if they do not report it. */
   get nowMs(): number {
-    return this.pool.clock.nowMs() + this.clockAheadMs;
+    return this.#isClockKnown ? this.pool.clock.nowMs() + this.clockAheadMs : 0;
   }
 
   /** Queries the masters; the result is never older than the call. Throws a TribError. */
@@ -153,12 +155,20 @@ export class DataSet {
     const { shards, lines, nodes } = this.#layout;
     const importers = new Map(shards.flatMap(({ id, importing }) => importing.map((slot) => [slot, id])));
     this.router.update({ masters: shards, lines, reached: nodes, importers });
-    const serverMs = (infoNumber((shards[0] as Shard).info, 'server_time_usec') ?? startMs * 1000) / 1000;
-    this.clockAheadMs = Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), this.pool.clock.nowMs()));
     const signature = JSON.stringify(shards.map(({ id, slots, importing }) => [id, slots, importing]));
     if (signature !== this.#signature) this.#mapSlots(shards);
     this.#signature = signature;
+    await this.#readClock(shards[0] as Shard, startMs);
     return shards;
+  }
+
+  /** `startMs`: our time before the shard's INFO was requested. */
+  async #readClock(shard: Shard, startMs: number): Promise<void> {
+    const { clock } = this.pool;
+    const serverClock = await clockOf(this.pool.at(shard), shard.info, clock);
+    this.#isClockKnown = serverClock.unknown === undefined;
+    const serverMs = this.#isClockKnown ? serverClock.nowMs() : startMs;
+    this.clockAheadMs = Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), clock.nowMs()));
   }
 
   #mapSlots(shards: readonly Shard[]): void {

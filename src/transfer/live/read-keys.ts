@@ -2,6 +2,7 @@
 import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { millisecondsOf } from '../server-clock.ts';
 import { absent, type Entry, type KeyName } from '../write/entries.ts';
 import type { Answer, DataSet, Moment } from './data-set.ts';
 
@@ -94,11 +95,6 @@ export async function askWithExpiry(
     });
   }
   return found;
-}
-
-function millisecondsOf(time: Reply | undefined): number {
-  const [seconds, microseconds] = Array.isArray(time) ? time : [];
-  return Number(String(seconds)) * 1000 + Math.floor(Number(String(microseconds)) / 1000);
 }
 
 /** The replies to the named commands, unless one is an error. */

@@ -11,6 +11,7 @@ import { isTemporaryError } from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
+import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
 import type { SizeGuard } from './large-keys.ts';
@@ -239,8 +240,13 @@ export class SlotDrainer {
   async #settleCopies(batch: Batch): Promise<readonly Buffer[]> {
     const { source, target, targetServes = false } = this.#ends;
     const ends = { source: source.in(batch.database), target: target.in(batch.database) };
-    for (const end of [source, target]) this.#context.pace?.throttle.noteOwn(end, ['DUMP', 'PTTL', 'DEL']);
-    const compared = await compareCopies({ ...ends, sourceImports: targetServes }, batch.keys);
+    for (const end of [source, target])
+      this.#context.pace?.throttle.noteOwn(end, [...commandsOfReading, 'DEL']);
+    const compared = await compareCopies(
+      { ...ends, sourceImports: targetServes },
+      batch.keys,
+      this.#context.clock,
+    );
     const { equal, missing } = compared;
     // Where the target serves, --replace keeps its values.
     const keepsTarget = targetServes && this.#context.moveOptions.replace;

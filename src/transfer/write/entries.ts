@@ -4,8 +4,9 @@
  */
 import type { EncodedCommands } from '../../client/command.ts';
 import { objectFor } from '../../protocol/rdb/older-formats.ts';
-import { payloadBytes, type RawObject, writePayload } from '../../protocol/rdb/raw-object.ts';
+import { payloadBytes, writePayload } from '../../protocol/rdb/raw-object.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
+import type { Copy } from '../copy-difference.ts';
 
 export interface KeyName {
   readonly db: number;
@@ -14,11 +15,7 @@ export interface KeyName {
 }
 
 /** The state that a key is to have. */
-export interface Entry extends KeyName {
-  /** Undefined: the key does not exist. */
-  readonly object: RawObject | undefined;
-  /** Unix ms; -1 without a time to live. */
-  readonly expireAtMs: number;
+export interface Entry extends KeyName, Copy {
   readonly idleSeconds?: number;
   readonly frequency?: number;
 }
@@ -28,6 +25,8 @@ export interface Encoding {
   readonly payloadVersion: number;
   /** Overwrite keys that exist. */
   readonly replace: boolean;
+  /** Unix ms on the servers' clock. Before Redis 5.0, RESTORE takes only the remaining time to live. */
+  readonly nowMs: () => number;
 }
 
 export function absent({ db, key }: KeyName): Entry {
@@ -75,8 +74,7 @@ const noWords: readonly string[] = [];
 /** `asking`: ASKING precedes each command. */
 export function encodeEntries(
   entries: readonly Entry[],
-  { payloadVersion, replace }: Encoding,
-  nowMs: number,
+  { payloadVersion, replace, nowMs }: Encoding,
   asking: boolean,
 ): EncodedCommands {
   const takesOptions = takesRestoreOptions(payloadVersion);
@@ -91,7 +89,8 @@ export function encodeEntries(
     at = writeLength(ARRAY, object === undefined ? 2 : (replace ? 5 : 4) + options.length, into, at);
     at = writeWord(key, into, writeWord(commandOf(entry), into, at));
     if (object === undefined) continue;
-    const ttl = expireAtMs === -1 ? '0' : String(takesOptions ? expireAtMs : Math.max(1, expireAtMs - nowMs));
+    const ttl =
+      expireAtMs === -1 ? '0' : String(takesOptions ? expireAtMs : Math.max(1, expireAtMs - nowMs()));
     at = writeLength(BULK, payloadBytes(object), into, writeWord(ttl, into, at));
     at = endLine(into, writePayload(object, into, at));
     for (const word of options) at = writeWord(word, into, at);

@@ -4,21 +4,13 @@
  * differs. Source: https://redis.io/commands/restore, Redis cluster.c restoreCommand.
  */
 
-import {
-  type Command,
-  ConnectionLost,
-  type EncodedCommands,
-  type Reply,
-  ReplyError,
-  refusal,
-} from '../../client/command.ts';
+import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import { isSameObject, objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import {
   isBusyKeyError,
@@ -29,14 +21,16 @@ import {
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
+import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
 import { Patience } from '../migrate/patience.ts';
+import { commandsOfReading, readCopies } from '../read-copies.ts';
+import type { ServerClock } from '../server-clock.ts';
 import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries, groupByPlace } from './entries.ts';
+import { tryRefresh } from './try-refresh.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
-/** Tolerated difference of expiry times, since time passes between the queries. */
-const ttlToleranceMs = 1000;
 
 /** A database on a master. */
 interface Place {
@@ -46,8 +40,8 @@ interface Place {
 
 export interface Destination extends Encoding {
   readonly router: KeyRouter;
-  /** Receives the keys whose values a master cannot read. Without it, such a key is an error. */
-  readonly onUnreadable?: (entry: Entry, reply: string) => void;
+  /** Receives the keys whose values a master cannot read. */
+  readonly onUnreadable: (entry: Entry, reply: string) => void;
 }
 
 export interface KeysWritten {
@@ -92,7 +86,7 @@ export class KeySender {
         this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });
       await patience.pause();
       // The failed node may no longer be the master.
-      if (round.reason !== '') await this.#destination.router.refresh().catch(() => {});
+      if (round.reason !== '') await tryRefresh(this.#destination.router);
     }
   }
 
@@ -105,12 +99,8 @@ export class KeySender {
     await allEnded(sent);
   }
 
-  #encode(entries: readonly Entry[], asking = false): EncodedCommands {
-    return encodeEntries(entries, this.#destination, this.#context.clock.nowMs(), asking);
-  }
-
   async #send(place: Place, entries: readonly Entry[], round: Round): Promise<void> {
-    const replies = await this.#ask(place, this.#encode(entries), round, entries);
+    const replies = await round.reach(place.node, this.#write(place, entries, false));
     if (replies === undefined) {
       for (const entry of entries) round.retry(entry, round.reason);
       return;
@@ -149,8 +139,10 @@ export class KeySender {
       return 0;
     }
     const target = { node, db };
-    const replies = await this.#ask(target, this.#encode([entry], true), round, [entry]);
-    const reply = replies?.[1] ?? null;
+    const replies = await round.reach(node, this.#write(target, [entry], true));
+    const [asked, reply = null] = replies ?? [];
+    if (asked instanceof ReplyError && !isRefusedForNow(asked.message))
+      throw refusal(node.address, ['ASKING'], asked);
     if (replies === undefined) round.retry(entry, round.reason);
     else if (!(reply instanceof ReplyError)) return this.#count(entry, reply);
     else if (isBusyKeyError(reply.message)) await this.#compareSome(target, [entry], round, true);
@@ -158,40 +150,28 @@ export class KeySender {
     return 0;
   }
 
-  /** Undefined if the node is unreachable at present. `written`: the entries that the commands write. */
-  async #ask(
-    { node, db }: Place,
-    commands: readonly Command[] | EncodedCommands,
-    round: Round,
-    written: readonly Entry[] = [],
-  ): Promise<readonly Reply[] | undefined> {
+  /** `asking`: ASKING precedes each command. Throws a TribError. */
+  async #write({ node, db }: Place, entries: readonly Entry[], asking: boolean): Promise<readonly Reply[]> {
     const { pool, moveOptions, guards, pace } = this.#context;
-    pace?.throttle.noteOwn(pool.at(node), written.length > 0 ? ['UNLINK'] : ['DUMP', 'PTTL']);
-    const guard = written.length > 0 ? guards.of(node) : undefined;
-    try {
-      // A repeated RESTORE finds the key of the first one, which is equal.
-      const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
-      const transmit = (): Promise<Reply[]> =>
-        pool
-          .at(node, 'restore')
-          .in(db)
-          .pipeline(commands, options)
-          .catch(async (error: unknown) => {
-            if (error instanceof ConnectionLost) await this.#refuseOversized(node, written, error.message);
-            throw error;
-          });
-      const batch = { database: db, keys: written.map(({ key }) => key) };
-      const replies = await (guard?.send(batch, this.#context, transmit) ?? transmit());
-      const last = replies.at(-1);
-      if (last instanceof ReplyError && isBulkTooLong(last.message))
-        await this.#refuseOversized(node, written, last.message);
-      return replies;
-    } catch (error) {
-      if (!(error instanceof ConnectionLost)) throw error;
-      round.reason = error.message;
-      round.node = node.address;
-      return undefined;
-    }
+    pace?.throttle.noteOwn(pool.at(node), ['UNLINK']);
+    const commands = encodeEntries(entries, this.#destination, asking);
+    // A repeated RESTORE finds the key of the first one, which is equal.
+    const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
+    const transmit = (): Promise<Reply[]> =>
+      pool
+        .at(node, 'restore')
+        .in(db)
+        .pipeline(commands, options)
+        .catch(async (error: unknown) => {
+          if (error instanceof ConnectionLost) await this.#refuseOversized(node, entries, error.message);
+          throw error;
+        });
+    const batch = { database: db, keys: entries.map(({ key }) => key) };
+    const replies = await guards.of(node).send(batch, this.#context, transmit);
+    const last = replies.at(-1);
+    if (last instanceof ReplyError && isBulkTooLong(last.message))
+      await this.#refuseOversized(node, entries, last.message);
+    return replies;
   }
 
   #refuseOversized(node: Peer, entries: readonly Entry[], failure: string): Promise<void> {
@@ -200,7 +180,7 @@ export class KeySender {
   }
 
   /** Queues the key again after a redirection or a temporary error. Throws a TribError for others. */
-  #judge({ node }: Place, entry: Entry, reply: ReplyError, round: Round): void {
+  #judge({ node }: Place, entry: Entry, reply: ReplyError, round: Round, command = commandOf(entry)): void {
     const { address } = node;
     const moved = this.#destination.router.follow(reply.message, node);
     if (moved?.kind === 'MOVED') {
@@ -212,15 +192,9 @@ export class KeySender {
       round.retry(entry, reply.message);
       return;
     }
-    const name = formatAddress(address);
     const key = escapeBytes(Buffer.from(entry.key, 'latin1'));
     if (isOutOfMemory(reply.message)) throw outOfMemory(address, `it refused the key "${key}".`);
-    if (!isUnreadablePayload(reply.message)) throw refusal(address, [commandOf(entry)], reply);
-    if (this.#destination.onUnreadable === undefined) {
-      throw new TribError('failed', `${name} cannot restore the key "${key}": ${reply.message}.`, {
-        hint: 'The value may come from a newer server version.',
-      });
-    }
+    if (!isUnreadablePayload(reply.message)) throw refusal(address, [command], reply);
     this.#destination.onUnreadable(entry, reply.message);
   }
 
@@ -236,35 +210,32 @@ export class KeySender {
 
   /** `asking`: the node imports the slots of the keys. */
   async #compareSome(place: Place, entries: readonly Entry[], round: Round, asking = false): Promise<void> {
-    const prefix: readonly Command[] = asking ? [['ASKING']] : [];
-    const commands = entries
-      .map(({ key }) => Buffer.from(key, 'latin1'))
-      .flatMap((key) => [...prefix, ['DUMP', key], ...prefix, ['PTTL', key]]);
-    const answers = await this.#ask(place, commands, round);
-    const replies = asking ? answers?.filter((_, index) => index % 2 === 1) : answers;
+    const { pool, pace, clock } = this.#context;
+    const { node, db } = place;
+    pace?.throttle.noteOwn(pool.at(node), commandsOfReading);
+    const keys = entries.map(({ key }) => Buffer.from(key, 'latin1'));
+    const found = await round.reach(node, readCopies(pool.at(node, 'restore').in(db), keys, asking, clock));
     for (const [index, entry] of entries.entries()) {
-      const [payload, ttlMs] = [replies?.[2 * index], replies?.[2 * index + 1]];
-      if (payload instanceof ReplyError) this.#judge(place, entry, payload, round);
+      const copy = found?.copies[index];
+      if (copy !== undefined && 'error' in copy) this.#judge(place, entry, copy.error, round, copy.command);
       // The key or its node has gone meanwhile.
-      else if (!Buffer.isBuffer(payload)) round.retry(entry, round.reason);
-      else if (this.#isSame(entry, payload, Number(ttlMs))) this.result.already++;
+      else if (found === undefined || copy?.object === undefined) round.retry(entry, round.reason);
+      else if (isRestored(entry, copy, found.serverClock)) this.result.already++;
       else this.result.differing.push(Buffer.from(entry.key, 'latin1'));
     }
-  }
-
-  #isSame(entry: Entry, payload: Buffer, ttlMs: number): boolean {
-    const [own, found] = [entry.object, objectOfPayload(payload)];
-    const nowMs = this.#context.clock.nowMs();
-    if (own === undefined || found === undefined || !isSameObject(own, found, nowMs)) return false;
-    if (entry.expireAtMs === -1 || ttlMs < 0) return entry.expireAtMs === -1 && ttlMs < 0;
-    const leftMs = entry.expireAtMs - nowMs;
-    return Math.abs(leftMs - ttlMs) <= ttlToleranceMs;
   }
 
   #reportWritten(target: Address, keys: number): void {
     this.result.written += keys;
     this.#context.emit({ type: 'keys-written', target, keys });
   }
+}
+
+/** Throws a TribError if the expiries cannot be compared. */
+function isRestored(entry: Entry, copy: Copy, { nowMs, unknown }: ServerClock): boolean {
+  if (unknown !== undefined && entry.expireAtMs !== -1 && copy.expireAtMs !== -1) throw unknown;
+  // Its slot may have moved since it was written.
+  return differenceBetween(entry, copy, { nowMs: nowMs(), toleranceMs: transferToleranceMs }) === undefined;
 }
 
 /** Entries that one attempt leaves for the next. */
@@ -277,6 +248,18 @@ class Round {
   retry(entry: Entry, reason: string): void {
     this.again.push(entry);
     if (reason !== '') this.reason = reason;
+  }
+
+  /** Undefined if the node is unreachable at present. */
+  async reach<T>(node: Peer, request: Promise<T>): Promise<T | undefined> {
+    try {
+      return await request;
+    } catch (error) {
+      if (!(error instanceof ConnectionLost)) throw error;
+      this.reason = error.message;
+      this.node = node.address;
+      return undefined;
+    }
   }
 }
 
