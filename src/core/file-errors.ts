@@ -1,9 +1,14 @@
 /** Says in words why a file or a folder cannot be used. */
 import { messageOf } from './errors.ts';
 
+/** "ENOENT"; "" for an error that is not from the system. */
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
+}
+
 /** A clause without a full stop: "permission denied". */
 export function reasonOf(error: unknown): string {
-  switch (error instanceof Error && 'code' in error ? error.code : '') {
+  switch (codeOf(error)) {
     case 'ENOSPC':
       return 'the disk is full';
     case 'EDQUOT':

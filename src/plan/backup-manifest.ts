@@ -6,8 +6,10 @@
 import * as v from 'valibot';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
-import { integer, parseFile } from '../core/schema.ts';
-import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { integer, parseFile, tryParseJson } from '../core/schema.ts';
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { formatRanges, isSlot, type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Address } from '../protocol/text/addresses.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
 
 export const MANIFEST_FILE = 'backup.json';
@@ -17,6 +19,7 @@ export const PART_SUFFIX = '.part';
 
 const FORMAT = 'trib-backup';
 const VERSION = 1;
+const ifDamaged = 'Put the original back. To use the files without it, move it out of the folder.';
 
 /** One RDB file of a backup: the data of one master. */
 export interface BackupFile {
@@ -27,6 +30,8 @@ export interface BackupFile {
   readonly rdbVersion: number;
   /** Keys in the file, in all databases. */
   readonly keys: number;
+  /** Those of `keys` that are outside `slots`, which a restore leaves out; absent if there are none. */
+  readonly strayKeys?: number;
   /** For a file in a format that trib did not know: how far it was verified, and how to load it. */
   readonly warning?: string;
   /** "0-5460,5462" */
@@ -63,7 +68,10 @@ export function parseManifest(text: string): BackupManifest {
     bytes: integer(),
     rdbVersion: integer(),
     keys: integer(),
-    slots: v.string(),
+    slots: v.pipe(
+      v.string(),
+      v.check((slots) => rangesInText(slots) !== undefined, 'is not a list of slots'),
+    ),
     configEpoch: integer(),
     master: owner,
     savedFrom: owner,
@@ -78,7 +86,72 @@ export function parseManifest(text: string): BackupManifest {
 }
 
 function notAManifest(why: string): TribError {
-  return new TribError('usage', `${MANIFEST_FILE} is not the manifest of a backup: ${why}.`);
+  return new TribError('usage', `${MANIFEST_FILE} is not the manifest of a backup: ${why}.`, {
+    hint: ifDamaged,
+  });
+}
+
+/** Parses "0-5460,5462". Undefined if it is malformed. */
+export function rangesInText(text: string): SlotRange[] | undefined {
+  const ranges = text.split(',').map((word) => {
+    const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(word) ?? [];
+    return { first: Number(first), last: Number(last) };
+  });
+  return ranges.every(({ first, last }) => first <= last && isSlot(last)) ? ranges : undefined;
+}
+
+/** A master in nodes.json. */
+export interface SavedMaster {
+  readonly id: string;
+  readonly address: Address;
+  readonly slots: readonly SlotRange[];
+  /** Slots that were moving to it, according to either end. */
+  readonly importing: readonly SlotRange[];
+  readonly migrating: readonly SlotRange[];
+}
+
+/** Parses nodes.json. Throws a TribError ("usage"). */
+export function parseSavedMasters(text: string): SavedMaster[] {
+  const slot = integer(0, SLOT_COUNT - 1);
+  const range = v.pipe(
+    v.strictTuple([slot, v.optional(slot)]),
+    v.transform(([first, last = first]) => ({ first, last })),
+    v.check(({ first, last }) => first <= last),
+  );
+  const slotText = v.pipe(
+    v.string(),
+    v.digits(),
+    v.check((digits) => isSlot(Number(digits))),
+  );
+  const open = v.optional(v.record(slotText, v.string()), {});
+  const node = v.object({
+    name: v.string(),
+    host: v.string(),
+    port: integer(),
+    replicate: v.nullable(v.string()),
+    slots: v.array(range),
+    migrating: open,
+    importing: open,
+  });
+  const nodes = tryParseJson(text, v.array(node));
+  if (nodes === undefined) {
+    throw new TribError('usage', `${NODES_FILE} is damaged, or is not the list of nodes of a backup.`, {
+      hint: ifDamaged,
+    });
+  }
+  const masters = nodes.filter(({ replicate }) => replicate === null);
+  const moves = masters.flatMap(({ migrating }) => Object.entries(migrating));
+  const rangesOf = (slots: readonly string[]): SlotRange[] => new SlotSet(slots.map(Number)).ranges();
+  return masters.map(({ name, host, port, slots, migrating, importing }) => ({
+    id: name,
+    address: { host, port },
+    slots,
+    importing: rangesOf([
+      ...Object.keys(importing),
+      ...moves.flatMap(([moving, targetId]) => (targetId === name ? [moving] : [])),
+    ]),
+    migrating: rangesOf(Object.keys(migrating)),
+  }));
 }
 
 /** nodes.json: every node that answered, with the number of errors that the check found. */
@@ -113,6 +186,11 @@ function openSlots(slots: readonly OpenSlot[]): string {
 /** The file name that redis-cli gives the backup of a master. */
 export function fileNameOf({ id, address }: Pick<ClusterNode, 'id' | 'address'>): string {
   return `redis-node-${address.host.replaceAll(/[^\w.:-]/g, '_')}-${address.port}-${id}.rdb`;
+}
+
+/** Undefined unless the name is like those of `fileNameOf`. */
+export function masterIdOfFile(name: string): string | undefined {
+  return /^redis-node-.+-([0-9a-f]{40})\.rdb$/.exec(name)?.[1];
 }
 
 export function slotsText(node: Pick<ClusterNode, 'slots'>): string {

@@ -116,4 +116,6 @@ export interface Verification {
   /** Keys that kept changing on both sides, and were never seen equal. */
   readonly changingCount: number;
   readonly changing: readonly string[];
+  /** Keys of a backup outside the slots of their file, which were not compared; absent if there are none. */
+  readonly strayKeys?: number;
 }

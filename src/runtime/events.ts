@@ -167,6 +167,8 @@ export type TribEvent =
       readonly sha256: string;
       readonly keys: number;
       readonly otherKeys: number;
+      /** Keys outside the file's slots, which the other numbers do not include; absent if there are none. */
+      readonly strayKeys?: number;
       readonly functions: number;
     }
   /**
@@ -196,6 +198,8 @@ export type TribEvent =
       readonly differing: readonly string[];
       /** Keys whose values the cluster cannot read; absent if there are none. */
       readonly rejected?: readonly string[];
+      /** Keys outside the slots of their file, which were left out; absent if there are none. */
+      readonly strayKeys?: number;
     }
   /** The state of a sync, four times a second. */
   | ({ readonly type: 'sync-progress' } & SyncProgress)

@@ -10,6 +10,7 @@ import { readSnapshot } from '../../client/snapshot.ts';
 import { type Finding, findProblems } from '../../cluster/health.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import {
@@ -41,6 +42,7 @@ export interface BackupOptions extends SeededOptions {
 /** A node that loads data or forks may be silent for long; a failed one closes its connection. */
 const silenceMs = 120_000;
 const progressEveryMs = 100;
+const ownersChanged = 'Slots changed owners during the backup, so keys may be missing.';
 
 /**
  * Ends with a "finished" event. Throws a TribError: "unsafe" if the cluster cannot be saved completely, "usage" if
@@ -76,8 +78,10 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
         saving = saved;
         return saved;
       });
-      if (options.partial !== true)
-        refuseMoved(topology, yield* surveySettled({ pool, clock }, [topology.seed, ...options.seeds]));
+      const after = yield* surveySettled({ pool, clock }, [topology.seed, ...options.seeds]);
+      if (options.partial !== true) refuseMoved(topology, after);
+      else if (ownership(after) !== ownership(topology))
+        yield { type: 'note', severity: 'warning', message: ownersChanged };
       const manifest: BackupManifest = {
         createdAt,
         currentEpoch: Math.max(0, ...topology.nodes.map(({ view }) => view?.currentEpoch ?? 0)),
@@ -159,19 +163,30 @@ async function saveShard(
 ): Promise<BackupFile> {
   const file = fileNameOf(master);
   emit({ type: 'file-started', file, node: from.address, master: master.address });
+  const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  if (master.view === undefined)
+    warn(
+      `${nameOfNode(master)} is unreachable, so it is unknown whether its replica ${nameOfNode(from)} has its latest writes.`,
+    );
   const startMs = clock.monotonicMs();
   const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
   try {
     let reportedMs = 0;
-    const saved = await folder.save(file, snapshot.pieces, (bytes) => {
+    const onBytes = (bytes: number): void => {
       const nowMs = clock.monotonicMs();
       if (nowMs - reportedMs < progressEveryMs) return;
       reportedMs = nowMs;
       emit({ type: 'progress', of: file, unit: 'bytes', done: bytes, total: snapshot.sizeBytes ?? null });
-    });
+    };
+    const slots = SlotSet.fromRanges(master.slots);
+    for (const { slot } of master.importing) slots.add(slot);
+    const saved = await folder.save(file, snapshot.pieces, onBytes, slots);
     emit({ type: 'file-saved', file, ...saved, tookMs: Math.round(clock.monotonicMs() - startMs) });
-    if (saved.warning !== undefined)
-      emit({ type: 'note', severity: 'warning', message: `${file}: ${saved.warning}` });
+    if (saved.warning !== undefined) warn(`${file}: ${saved.warning}`);
+    if (saved.strayKeys !== undefined)
+      warn(
+        `${nameOfNode(master)} has ${counted(saved.strayKeys, 'key')} of slots that it does not own. Clients do not see such keys, and trib restore leaves them out.`,
+      );
     return {
       file,
       ...saved,
@@ -189,13 +204,9 @@ async function saveShard(
 function refuseMoved(before: Topology, after: Topology): void {
   const reasons = whyNotWhole(findProblems(after));
   if (reasons.length === 0 && ownership(after) === ownership(before)) return;
-  throw new TribError(
-    'unsafe',
-    'Slots changed owners during the backup, so keys may be missing. The backup was deleted.',
-    {
-      hint: 'Try again when no slots move and no failover is in progress.',
-    },
-  );
+  throw new TribError('unsafe', `${ownersChanged} The backup was deleted.`, {
+    hint: 'Try again when no slots move and no failover is in progress.',
+  });
 }
 
 function ownership(topology: Topology): string {

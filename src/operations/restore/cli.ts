@@ -11,6 +11,7 @@ import { restore } from './run.ts';
 export interface RestoreFlags extends ChangeFlags {
   readonly replace: boolean;
   readonly 'only-db0': boolean;
+  readonly partial: boolean;
   readonly functions: boolean;
 }
 
@@ -27,7 +28,13 @@ export async function runRestore(
   }
   const seeds = clusterIn(nodes);
   const session = await openSession(seeds);
-  const request = { dir, replace: flags.replace, onlyDb0: flags['only-db0'], functions: flags.functions };
+  const request = {
+    dir,
+    replace: flags.replace,
+    onlyDb0: flags['only-db0'],
+    functions: flags.functions,
+    partial: flags.partial,
+  };
   await runChange(session, { output, flags, question: 'Do you want to restore these keys?' }, (options) =>
     restore({ ...options, ...request, seeds }),
   );

@@ -8,7 +8,7 @@ export class Restore extends TribCommand {
   static override group = { name: 'data', position: 3 } as const;
   static override summary = 'Restore a backup or other RDB files into a cluster of any number of shards.';
   static override description =
-    'Reads RDB files of Redis up to 8.8 and Valkey up to 9.1, whatever the version of the cluster. If DIR has no backup.json, its *.rdb files are restored. An append only file with writes after its snapshot is refused, with the commands that convert it. All files are verified before the first key is written, and keys that the cluster cannot hold are reported with the reason.\n\nEach key goes to the master of its slot, with its database and time to live. Clients can use the cluster meanwhile.\n\nExisting keys are not overwritten: identical keys are skipped, conflicting ones reported, and the exit code is 5. Keys that the backup does not contain stay. Run the command again to finish an interrupted restore.';
+    'Reads RDB files of Redis up to 8.8 and Valkey up to 9.1, whatever the version of the cluster. The files must cover every slot exactly once, by backup.json or the nodes.json of redis-cli; keys outside the slots of their file are left out. Without these, the *.rdb files of DIR are restored, unless they overlap. DIR may also be one file. An append only file with writes after its snapshot is refused, with the commands that convert it. All files are verified before the first key is written, and keys that the cluster cannot hold are reported with the reason.\n\nEach key goes to the master of its slot, with its database and time to live. Clients can use the cluster meanwhile.\n\nExisting keys are not overwritten: identical keys are skipped, conflicting ones reported, and the exit code is 5. A value that the cluster rejects is named, and all others are restored. Keys that the backup does not contain stay. Run the command again to finish an interrupted restore.';
   static override usage = 'restore DIR HOST:PORT';
   static override examples = [
     '<%= config.bin %> restore backups/today 127.0.0.1:7000',
@@ -19,6 +19,7 @@ export class Restore extends TribCommand {
   static override flags = {
     replace: boolean({ summary: 'Overwrite conflicting keys and functions.' }),
     'only-db0': boolean({ summary: 'Restore only the keys of database 0.' }),
+    partial: boolean({ summary: 'Accept a backup that lacks slots, or was made while slots moved.' }),
     functions: boolean({
       summary: 'Load the function libraries of the backup into every master.',
       default: true,

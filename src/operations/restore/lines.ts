@@ -41,9 +41,10 @@ export function settledText(settled: Settled): string {
   return `${counted(settled.written, 'key')}${skipped && ` (${skipped})`}`;
 }
 
-function skippedKeys({ already, expired }: Settled): string[] {
+function skippedKeys({ already, expired, strayKeys }: Settled): string[] {
   return [
     ...(already > 0 ? [`${already} already existed`] : []),
     ...(expired > 0 ? [`${expired} expired`] : []),
+    ...(strayKeys === undefined ? [] : [`${strayKeys} left out as outside the slots of their file`]),
   ];
 }

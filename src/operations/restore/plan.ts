@@ -50,6 +50,13 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
 }
 
 function verifiedOnly(found: FoundFile, allDatabases: boolean): VerifiedFile {
-  const { file, bytes, sha256, modifiedMs, keys, otherKeys } = found;
-  return { file, bytes, sha256, modifiedMs, keys: allDatabases ? keys + otherKeys : keys };
+  const { file, bytes, sha256, modifiedMs, keys, otherKeys, slots } = found;
+  return {
+    file,
+    bytes,
+    sha256,
+    modifiedMs,
+    keys: allDatabases ? keys + otherKeys : keys,
+    ...(slots && { slots }),
+  };
 }

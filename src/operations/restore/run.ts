@@ -13,8 +13,8 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions, Tools } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
-import { type ListedFile, listFiles } from '../../transfer/backup/list-files.ts';
-import { verifyFile } from '../../transfer/backup/verify.ts';
+import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
+import { verifyFiles } from '../../transfer/backup/verify-files.ts';
 import { planRestore } from './plan.ts';
 
 export interface RestoreOptions extends SeededOptions {
@@ -24,6 +24,8 @@ export interface RestoreOptions extends SeededOptions {
   readonly replace?: boolean;
   /** Skip keys of other databases; otherwise the cluster must have these databases. */
   readonly onlyDb0?: boolean;
+  /** Accept a backup that lacks slots, or was made while slots moved. */
+  readonly partial?: boolean;
   /** Load function libraries; default true. */
   readonly functions?: boolean;
 }
@@ -31,12 +33,12 @@ export interface RestoreOptions extends SeededOptions {
 const progressEveryMs = 100;
 
 /**
- * Ends with a "finished" event. Throws a TribError: "usage", "failed" for a damaged file, "unsafe" before any change,
- * or at the end if keys exist with other values.
+ * Ends with a "finished" event. Throws a TribError: "usage", "failed" for a damaged file or, at the end, a value that the cluster rejects,
+ * "unsafe" before any change, or at the end if keys exist with other values.
  */
 export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const listed = await listFiles(options.dir);
+    const listing = await listFiles(options.dir, options.partial ?? false);
     // Slots may be moving, as long as the nodes come to agree.
     const topology = yield* surveySettled(tools, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
@@ -45,8 +47,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     const holdable = masters.length === 0 ? undefined : await Holdable.in(masters, tools.pool, tools.clock);
     const check = (key: RdbKey): Promise<void> | undefined =>
       options.onlyDb0 === true && key.db !== 0 ? undefined : holdable?.check(key);
-    const files: FoundFile[] = [];
-    for (const file of listed) files.push(yield* verify(file, check, tools));
+    const files = yield* verify(listing, check, tools);
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
     const plan = planRestore(topology, {
@@ -59,24 +60,26 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
   });
 }
 
-async function* verify(
-  listed: ListedFile,
+function verify(
+  listing: Listing,
   check: (key: RdbKey) => Promise<void> | undefined,
   { clock }: Tools,
-): AsyncGenerator<TribEvent, FoundFile> {
+): AsyncGenerator<TribEvent, FoundFile[]> {
   let reportedMs = 0;
-  const found = yield* channel<TribEvent, FoundFile>(async (emit) => {
-    const onBytes = (bytes: number): void => {
-      const nowMs = clock.monotonicMs();
-      if (nowMs - reportedMs < progressEveryMs) return;
-      reportedMs = nowMs;
-      emit({ type: 'progress', of: listed.file, unit: 'bytes', done: Math.floor(bytes), total: null });
-    };
-    const { warnings, ...verified } = await verifyFile(listed, onBytes, check);
-    for (const message of warnings) emit({ type: 'note', severity: 'warning', message });
-    return verified;
-  });
-  const { file, bytes, sha256, keys, otherKeys, functions } = found;
-  yield { type: 'file-verified', file, bytes, sha256, keys, otherKeys, functions: functions.length };
-  return found;
+  return channel<TribEvent, FoundFile[]>((emit) =>
+    verifyFiles(listing, {
+      check,
+      warn: (message) => emit({ type: 'note', severity: 'warning', message }),
+      onBytes: (file, bytes) => {
+        const nowMs = clock.monotonicMs();
+        if (nowMs - reportedMs < progressEveryMs) return;
+        reportedMs = nowMs;
+        emit({ type: 'progress', of: file, unit: 'bytes', done: Math.floor(bytes), total: null });
+      },
+      onFile: ({ file, bytes, sha256, keys, otherKeys, strayKeys, functions }) => {
+        const counts = { keys, otherKeys, functions: functions.length, ...(strayKeys > 0 && { strayKeys }) };
+        emit({ type: 'file-verified', file, bytes, sha256, ...counts });
+      },
+    }),
+  );
 }

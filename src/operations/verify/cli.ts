@@ -5,6 +5,7 @@ import { play } from '../../cli/play.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { type SyncFlags, scopeOf, sourceOf } from '../../cli/sync-flags.ts';
+import { TribError } from '../../core/errors.ts';
 import type { Endpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
 import { verify } from './run.ts';
@@ -12,6 +13,7 @@ import { verify } from './run.ts';
 export async function runVerify(
   words: readonly string[],
   flags: SyncFlags & {
+    readonly partial: boolean;
     readonly 'max-lag'?: number | undefined;
     readonly 'max-load'?: number | undefined;
     readonly 'ttl-tolerance'?: number | undefined;
@@ -22,12 +24,20 @@ export async function runVerify(
   const { from = '' } = flags;
   const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
   const given = isFolder ? undefined : await sourceOf(flags);
+  if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
   const limits = {
     maxLagMs: flags['max-lag'],
     ttlToleranceMs: flags['ttl-tolerance'],
     maxLoadPercent: flags['max-load'],
   };
-  const request = { seeds, source: { dir: from }, ...given, ...scopeOf(flags), ...limits };
+  const request = {
+    seeds,
+    source: { dir: from },
+    partial: flags.partial,
+    ...given,
+    ...scopeOf(flags),
+    ...limits,
+  };
   await play(await openSession(seeds, given?.source[0]), { output }, (options) =>
     verify({ ...options, ...request }),
   );

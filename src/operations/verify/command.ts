@@ -1,6 +1,6 @@
 /** `trib verify`: compares the data of a cluster with its source or a backup. */
 
-import { string } from '@oclif/core/flags';
+import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
 import { syncFlags } from '../../cli/sync-flags.ts';
@@ -32,6 +32,7 @@ export class Verify extends TribCommand {
       min: 0,
       max: 3_600_000,
     }),
+    partial: boolean({ summary: 'Accept a backup that lacks slots, or was made while slots moved.' }),
     ...loadFlags,
     ...syncFlags,
     yes: consentGiven,

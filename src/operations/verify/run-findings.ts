@@ -12,6 +12,7 @@ export class Findings {
   readonly #unnamed = { differences: 0, changing: 0 };
   readonly #ttlToleranceMs: number;
   keys = 0;
+  strayKeys = 0;
 
   constructor(ttlToleranceMs: number) {
     this.#ttlToleranceMs = ttlToleranceMs;
@@ -48,6 +49,7 @@ export class Findings {
       differences: [...this.#differences.values()].sort((a, b) => compareTexts(a.name, b.name)),
       changingCount: this.#changing.size + this.#unnamed.changing,
       changing: [...this.#changing].sort(),
+      ...(this.strayKeys > 0 && { strayKeys: this.strayKeys }),
     };
   }
 }

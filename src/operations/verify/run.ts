@@ -2,7 +2,7 @@
 import { pollFor } from '../../core/clock.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
-import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
+import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { channel } from '../../runtime/channel.ts';
 import { type Access, Interrupted } from '../../runtime/context.ts';
@@ -16,7 +16,7 @@ import {
   merged,
 } from '../../steps/sync-keys/functions.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
-import { verifyFile } from '../../transfer/backup/verify.ts';
+import { verifyFiles } from '../../transfer/backup/verify-files.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './run-backup.ts';
 import { Findings } from './run-findings.ts';
@@ -31,6 +31,8 @@ export interface VerifyOptions extends SeededOptions {
   /** A pattern as for SCAN. */
   readonly match?: string | undefined;
   readonly onlyDb0?: boolean;
+  /** Accept a backup that lacks slots, or was made while slots moved. */
+  readonly partial?: boolean;
   /** Compare function libraries; default true. */
   readonly functions?: boolean;
   /** How long a key may differ from a live source before it is reported. */
@@ -97,15 +99,12 @@ async function withBackup(
   findings: Findings,
   access: Access,
 ): Promise<void> {
-  const listed = await listFiles(dir);
+  const listing = await listFiles(dir, options.partial ?? false);
   const ends = { target: await openDataSet(options.seeds, access), scope: new Scope(options) };
   try {
-    const files: FoundFile[] = [];
-    for (const file of listed) {
-      const found = await verifyFile(file, () => {});
-      for (const message of found.warnings) access.emit({ type: 'note', severity: 'warning', message });
-      files.push(found);
-    }
+    const files = await verifyFiles(listing, {
+      warn: (message) => access.emit({ type: 'note', severity: 'warning', message }),
+    });
     const reading = new Reading([ends.target], ends.scope, access);
     if (options.functions !== false)
       addLibraries(await reading.patiently(() => compareLibraries(librariesIn(files), ends)), findings);

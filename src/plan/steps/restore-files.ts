@@ -3,8 +3,8 @@
 import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { integer } from '../../core/schema.ts';
-import type { Entries } from '../field-schemas.ts';
+import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** A verified RDB file. */
@@ -18,6 +18,8 @@ export interface VerifiedFile {
   readonly modifiedMs: number;
   /** Number of keys to restore. */
   readonly keys: number;
+  /** The slots of its master; other keys are left out. Absent if they are unknown. */
+  readonly slots?: readonly SlotRange[] | undefined;
 }
 
 export interface RestoreFiles {
@@ -39,7 +41,11 @@ export interface LoadFunctions {
 }
 
 export const restoreFilesKind: StepKind<RestoreFiles> = {
-  schema: ({ nodes, flag }) => ({ masters: nodes, files: filesSchema(), allDatabases: v.optional(flag) }),
+  schema: (fields) => ({
+    masters: fields.nodes,
+    files: filesSchema(fields),
+    allDatabases: v.optional(fields.flag),
+  }),
   describe: ({ files, masters }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
     return `restore ${keys} keys of ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
@@ -57,7 +63,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
 };
 
 export const loadFunctionsKind: StepKind<LoadFunctions> = {
-  schema: ({ nodes, texts }) => ({ masters: nodes, files: filesSchema(), libraries: texts }),
+  schema: (fields) => ({ masters: fields.nodes, files: filesSchema(fields), libraries: fields.texts }),
   describe: ({ libraries, masters }) =>
     `load the functions of ${libraries.join(', ')} into ${masters.length} masters`,
   needs: ({ masters }) => masters,
@@ -71,8 +77,7 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
   runs: 'together',
 };
 
-function filesSchema(): v.GenericSchema<unknown, VerifiedFile[]> {
-  const [text, count] = [v.string(), integer()];
+function filesSchema({ text, count, slots }: Fields): v.GenericSchema<unknown, VerifiedFile[]> {
   return v.array(
     v.object({
       file: text,
@@ -80,6 +85,7 @@ function filesSchema(): v.GenericSchema<unknown, VerifiedFile[]> {
       sha256: text,
       modifiedMs: count,
       keys: count,
+      slots: v.optional(slots),
     } satisfies Entries<VerifiedFile>),
   );
 }
@@ -123,4 +129,6 @@ export interface FoundFile extends VerifiedFile {
   readonly functions: readonly string[];
   /** Keys in other databases. */
   readonly otherKeys: number;
+  /** Keys outside its slots, which the other numbers do not include. */
+  readonly strayKeys: number;
 }

@@ -11,6 +11,21 @@ const CHECKSUM_BYTES = 8;
 /** Files of older versions end with the EOF opcode. */
 const FIRST_VERSION_WITH_CHECKSUM = 5;
 
+/** A diskless transfer ends with so many hexadecimal digits (rdb.c rdbSaveRioWithEOFMark). */
+const MARK_BYTES = 40;
+/** How many bytes `markBytesIn` needs. */
+export const MARKED_END_BYTES = 1 + CHECKSUM_BYTES + MARK_BYTES;
+
+/**
+ * The length of the mark that `redis-cli --rdb -` leaves behind the checksum, since it cannot truncate a pipe; 0 if
+ * there is none. `end`: the last bytes of a file. Those of a file without a mark include the EOF opcode, which is no digit.
+ */
+export function markBytesIn(end: Buffer): number {
+  const isMarked =
+    end.at(-MARKED_END_BYTES) === opcodes.eof && /^[0-9a-f]+$/.test(end.subarray(-MARK_BYTES).latin1Slice());
+  return isMarked ? MARK_BYTES : 0;
+}
+
 export class RdbFileChecksum {
   readonly #crc = new Crc64();
   #magic: Buffer = Buffer.alloc(0);

@@ -21,6 +21,8 @@ export type RdbItem =
   | { readonly kind: 'function'; readonly code: string };
 
 export class RdbScanner {
+  /** The auxiliary fields "ctime" and "repl-id", once they are read. */
+  readonly aux = new Map<string, string>();
   #items: RdbItem[] = [];
   #declaredKeys = 0;
   readonly #walk: RdbWalk;
@@ -28,7 +30,9 @@ export class RdbScanner {
   constructor(options: Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> = {}) {
     this.#walk = new RdbWalk(
       {
-        aux: () => {},
+        aux: (name, value) => {
+          if (name === 'ctime' || name === 'repl-id') this.aux.set(name, value);
+        },
         functionLibrary: (code) => this.#items.push({ kind: 'function', code }),
         database: () => {},
         keyCount: (_, keys) => {

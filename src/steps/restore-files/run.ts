@@ -11,7 +11,8 @@ import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { openRouter } from '../../survey/key-router.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
-import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
+import { describedFile } from '../../transfer/backup/list-files.ts';
+import { readKeysOf, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { earliestClock } from '../../transfer/server-clock.ts';
@@ -27,10 +28,11 @@ const progressEveryMs = 100;
  * only rejected values.
  */
 export async function restoreFiles(
-  { files, masters, allDatabases = false }: RestoreFiles,
+  { files: planned, masters, allDatabases = false }: RestoreFiles,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  for (const file of files) await refuseChanged(file);
+  for (const file of planned) await refuseChanged(file);
+  const files = await Promise.all(planned.map(withSlots));
   const router = await openRouter(context.pool, masters);
   const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, masters));
   const { nowMs, unknown } = await earliestClock(
@@ -43,9 +45,9 @@ export async function restoreFiles(
   const { replace } = context.moveOptions;
   const writer = new KeyWriter({ router, payloadVersion, replace, nowMs, onUnreadable }, context);
   const restoring = new Restoring({ files, allDatabases, payloadVersion, nowMs }, writer, context);
-  const { written, already, expired, differing } = await restoring.run();
+  const { written, already, expired, strayKeys, differing } = await restoring.run();
   await untilReplicated(context);
-  // Several files may contain the same key.
+  // The files of a plan may contain the same key.
   const names = [...new Set(differing.map((key) => escapeBytes(key)))];
   context.emit({
     type: 'keys-settled',
@@ -53,11 +55,20 @@ export async function restoreFiles(
     already,
     expired,
     differing: names,
+    ...(strayKeys > 0 && { strayKeys }),
     ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
   });
   if (context.signal?.aborted === true) throw new Interrupted();
   if (names.length > 0 || rejected.size > 0) throw notRestored(names, rejected);
   return written > 0 ? 'done' : 'already';
+}
+
+/** A plan need not state the slots of a file that its folder describes. */
+async function withSlots(file: VerifiedFile): Promise<VerifiedFile> {
+  if (file.slots !== undefined) return file;
+  const described = await describedFile(file.file);
+  const isSameFile = (described?.expected?.sha256 ?? file.sha256) === file.sha256;
+  return isSameFile ? { ...file, slots: described?.slots } : file;
 }
 
 interface Request {
@@ -77,6 +88,7 @@ class Restoring {
   readonly #context: StepContext;
   #read = 0;
   #expired = 0;
+  #strayKeys = 0;
   #reportedMs = 0;
 
   constructor(request: Request, writer: KeyWriter, context: StepContext) {
@@ -87,14 +99,14 @@ class Restoring {
     this.#context = context;
   }
 
-  async run(): Promise<KeyWriter['result'] & { readonly expired: number }> {
+  async run(): Promise<KeyWriter['result'] & { readonly expired: number; readonly strayKeys: number }> {
     const readers = Array.from({ length: filesAtOnce }, () => this.#readFiles());
     // Wait for all readers before throwing, so that nothing continues after an error.
     const results = await Promise.allSettled(readers);
     const finished = await Promise.allSettled([this.#writer.finish()]);
     for (const result of [...results, ...finished]) if (result.status === 'rejected') throw result.reason;
     this.#reportProgress();
-    return { ...this.#writer.result, expired: this.#expired };
+    return { ...this.#writer.result, expired: this.#expired, strayKeys: this.#strayKeys };
   }
 
   get #ends(): boolean {
@@ -112,16 +124,17 @@ class Restoring {
     }
   }
 
-  async #readFile({ file }: VerifiedFile): Promise<void> {
+  async #readFile(file: VerifiedFile): Promise<void> {
     const { clock, pace, signal } = this.#context;
-    for await (const items of readItems(file)) {
-      await pace?.pass(items.length, signal);
+    for await (const { keys, strayKeys } of readKeysOf(file)) {
+      await pace?.pass(keys.length, signal);
       const nowMs = this.#request.nowMs();
       if (this.#ends) return;
-      for (const item of items) {
-        if (item.kind !== 'key' || (item.key.db !== 0 && !this.#request.allDatabases)) continue;
+      this.#strayKeys += strayKeys;
+      for (const key of keys) {
+        if (key.db !== 0 && !this.#request.allDatabases) continue;
         this.#read++;
-        const entry = entryFor(this.#request.payloadVersion, item.key, nowMs);
+        const entry = entryFor(this.#request.payloadVersion, key, nowMs);
         if (entry.object === undefined) this.#expired++;
         else if (!this.#writer.add(entry)) await this.#writer.drain();
       }

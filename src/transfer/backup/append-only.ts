@@ -6,7 +6,7 @@ import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { TribError } from '../../core/errors.ts';
-import { reasonOf } from '../../core/file-errors.ts';
+import { codeOf, reasonOf } from '../../core/file-errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
 
@@ -27,9 +27,29 @@ export function stemOf(path: string): string {
   return path.replace(partEnding, '').replace(manifestEnding, '');
 }
 
+/**
+ * None if `dir` is no folder. Other users' folders, such as lost+found, are passed over too, but not one that is named
+ * like the folder of an append only file.
+ */
+async function namesIn(dir: string): Promise<string[]> {
+  try {
+    return await readdir(dir);
+  } catch (error) {
+    const isForeign = ['EACCES', 'EPERM'].includes(codeOf(error)) && !/appendonly|aof/i.test(basename(dir));
+    if (isForeign || ['ENOTDIR', 'ENOENT', 'ELOOP'].includes(codeOf(error))) return [];
+    throw new TribError(
+      'failed',
+      `Cannot read ${dir}, which may have an append only file: ${reasonOf(error)}.`,
+      {
+        hint: 'Make it readable, or copy the RDB file to another folder.',
+      },
+    );
+  }
+}
+
 /** The append only files in a folder. */
 async function appendOnlyIn(dir: string): Promise<AppendOnly[]> {
-  const names = await readdir(dir).catch(() => []);
+  const names = await namesIn(dir);
   const paths = names
     .filter((name) => !name.startsWith('temp-') && (stemOf(name) !== name || name.endsWith('.aof')))
     .map((name) => join(dir, name));
@@ -47,7 +67,7 @@ async function appendOnlyIn(dir: string): Promise<AppendOnly[]> {
 
 /** Those in the data folder of a server, which has them in a subfolder since Redis 7.0. */
 export async function appendOnlyOfServer(dir: string): Promise<AppendOnly[]> {
-  const names = await readdir(dir).catch(() => []);
+  const names = await namesIn(dir);
   const below = await Promise.all(names.map((name) => appendOnlyIn(join(dir, name))));
   return [...(await appendOnlyIn(dir)), ...below.flat().filter(({ stem, parts }) => parts.at(-1) !== stem)];
 }
@@ -104,17 +124,16 @@ function incomplete(message: string): TribError {
 
 /** True if the file begins with a command, or with a snapshot that its server has marked as the start of such a file. */
 export async function beginsAppendOnly(file: string): Promise<boolean> {
-  const handle = await open(file).catch(() => undefined);
-  if (handle === undefined) return false;
   try {
-    const head = (await handle.read(Buffer.alloc(headBytes), 0, headBytes, 0)).buffer.latin1Slice();
+    const handle = await open(file);
+    const read = handle.read(Buffer.alloc(headBytes), 0, headBytes, 0).finally(() => handle.close());
+    const head = (await read).buffer.latin1Slice();
     const marks = ['\xfa\x08aof-base\xc0\x01', '\xfa\x0caof-preamble\xc0\x01'];
     return /^(?:\*|#TS:)\d+\r\n/.test(head) || marks.some((mark) => head.includes(mark));
-  } catch {
+  } catch (error) {
+    if (codeOf(error) === '') throw error;
     // The verification reports files that cannot be read.
     return false;
-  } finally {
-    await handle.close();
   }
 }
 

@@ -7,10 +7,11 @@ import { type FileHandle, open, readdir, rename, rm, rmdir, writeFile } from 'no
 import { join, resolve } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { reasonOf } from '../../core/file-errors.ts';
+import { codeOf, reasonOf } from '../../core/file-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { IncomingFile, type Verification } from './incoming-file.ts';
 import { MAKER_FILE, makerText, removeLeftovers } from './leftovers.ts';
 
@@ -43,7 +44,11 @@ export class BackupFolder {
     const found = await readdir(dir).catch((error: unknown) => {
       throw new TribError('failed', `Cannot read the folder ${dir}: ${reasonOf(error)}.`);
     });
-    const names = await removeLeftovers(dir, found, clock).catch(() => found);
+    const names = await removeLeftovers(dir, found, clock).catch((error: unknown) => {
+      // Leftovers that cannot be removed make the folder not empty.
+      if (codeOf(error) === '') throw error;
+      return found;
+    });
     if (names.includes(MAKER_FILE) && !names.includes(MANIFEST_FILE)) throw inUse(dir);
     const [name] = names.filter((other) => other !== 'lost+found');
     if (name !== undefined) {
@@ -55,7 +60,7 @@ export class BackupFolder {
     try {
       await writeFile(join(dir, MAKER_FILE), makerText(), { mode: 0o600, flag: 'wx' });
     } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === 'EEXIST') throw inUse(dir);
+      if (codeOf(error) === 'EEXIST') throw inUse(dir);
       await folder.abandon();
       throw cannotWrite(dir, error);
     }
@@ -64,15 +69,17 @@ export class BackupFolder {
 
   /**
    * Writes an RDB file as it arrives and verifies it, so that an incomplete or damaged file fails here.
-   * `onBytes` gets the number of bytes written. Throws a TribError ("failed"), and errors of `pieces`.
+   * `onBytes` gets the number of bytes written. `slots`: those of the master, to count other keys.
+   * Throws a TribError ("failed"), and errors of `pieces`.
    */
   async save(
     file: string,
     pieces: AsyncIterable<Buffer>,
     onBytes: (bytes: number) => void,
+    slots?: SlotSet,
   ): Promise<SavedFile> {
     const sha256 = createHash('sha256');
-    const incoming = new IncomingFile();
+    const incoming = new IncomingFile(slots);
     let bytes = 0;
     return this.#write(file, async (handle, path) => {
       for await (const piece of pieces) {
@@ -162,14 +169,16 @@ async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
   }
 }
 
-/** Syncs the folder, so that new names are on disk. Some systems cannot open a folder for that. */
+/** The errors of systems that cannot open or sync a folder. */
+const cannotSyncFolders = ['EACCES', 'EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EPERM'];
+
+/** Syncs the folder, so that new names are on disk. */
 async function syncFolder(dir: string): Promise<void> {
-  const handle = await open(dir, 'r').catch(() => undefined);
-  if (handle === undefined) return;
   try {
-    await handle.sync().catch(() => {});
-  } finally {
-    await handle.close();
+    const handle = await open(dir, 'r');
+    await handle.sync().finally(() => handle.close());
+  } catch (error) {
+    if (!cannotSyncFolders.includes(codeOf(error))) throw error;
   }
 }
 

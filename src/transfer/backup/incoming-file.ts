@@ -6,11 +6,15 @@ import { createReadStream } from 'node:fs';
 import { RdbChecksumError, RdbError, RdbUnknownContent } from '../../protocol/rdb/errors.ts';
 import { RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export interface Verification {
   readonly rdbVersion: number;
   /** Keys in all databases; for a file that could not be parsed, as it states them. */
   readonly keys: number;
+  /** Those outside the slots of the master; absent if none was found. */
+  readonly strayKeys?: number;
   /** For a file in an unknown format: how far it was verified, and how to load it. */
   readonly warning?: string;
 }
@@ -26,14 +30,25 @@ export function isUnknownFormat(error: unknown, scanner: RdbScanner): error is R
 
 export class IncomingFile {
   readonly #scanner = new RdbScanner({ anyVersion: true });
+  readonly #slots: SlotSet | undefined;
   #keys = 0;
+  #strayKeys = 0;
   /** Why parsing has stopped. */
   #unknown: string | undefined;
+
+  /** `slots`: those of the master whose data it is. */
+  constructor(slots: SlotSet | undefined) {
+    this.#slots = slots;
+  }
 
   /** Throws RdbError. */
   feed(piece: Buffer): void {
     this.#parse(() => {
-      for (const { kind } of this.#scanner.feed(piece)) if (kind === 'key') this.#keys++;
+      for (const item of this.#scanner.feed(piece)) {
+        if (item.kind !== 'key') continue;
+        this.#keys++;
+        if (this.#slots?.has(keySlot(item.key.key)) === false) this.#strayKeys++;
+      }
     });
   }
 
@@ -41,15 +56,16 @@ export class IncomingFile {
   async end(path: string): Promise<Verification> {
     this.#parse(() => this.#scanner.end());
     const { version: rdbVersion, hasUnknownVersion, declaredKeys } = this.#scanner;
+    const stray = this.#strayKeys > 0 && { strayKeys: this.#strayKeys };
     if (this.#unknown === undefined) {
       const warning = `RDB version ${rdbVersion} is newer than this trib. The file was verified to its end and has only known types, so trib restore can load it.`;
-      return { rdbVersion, keys: this.#keys, ...(hasUnknownVersion && { warning }) };
+      return { rdbVersion, keys: this.#keys, ...stray, ...(hasUnknownVersion && { warning }) };
     }
     const checksum = new RdbFileChecksum();
     for await (const chunk of createReadStream(path)) checksum.feed(chunk);
     if (!checksum.end()) throw new RdbError(`${this.#unknown}, and no checksum (rdbchecksum is off)`);
     const warning = `Only the checksum of this file of RDB version ${rdbVersion} was verified: ${this.#unknown}. This trib cannot restore it. ${howToLoadUnknown}`;
-    return { rdbVersion, keys: Math.max(this.#keys, declaredKeys), warning };
+    return { rdbVersion, keys: Math.max(this.#keys, declaredKeys), ...stray, warning };
   }
 
   #parse(work: () => void): void {

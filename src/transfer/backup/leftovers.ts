@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
-import { MANIFEST_FILE, NODES_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
+import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 
 /** Identifies the process that writes the backup. */
 export const MAKER_FILE = '.trib-backup';
@@ -39,7 +39,7 @@ export async function removeLeftovers(
 /** True for the files of a backup, complete or partial. */
 function isOfBackup(name: string): boolean {
   const whole = name.endsWith(PART_SUFFIX) ? name.slice(0, -PART_SUFFIX.length) : name;
-  return whole === MANIFEST_FILE || whole === NODES_FILE || /^redis-node-.+-[0-9a-f]{40}\.rdb$/.test(whole);
+  return whole === MANIFEST_FILE || whole === NODES_FILE || masterIdOfFile(whole) !== undefined;
 }
 
 /** Undefined if unknown, because the process runs on another host. */

@@ -4,30 +4,40 @@
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { MANIFEST_FILE } from '../../plan/backup-manifest.ts';
 import type { FoundFile, VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
-import { RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
+import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { beginsAppendOnly, needsReplay, stemOf } from './append-only.ts';
 import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
 
 const chunkBytes = 256 * 1024;
 
+/** What a file says about itself. */
+export interface Origin {
+  /** Unix ms. */
+  readonly savedAtMs: number | undefined;
+  readonly replicationId: string | undefined;
+}
+
 /**
- * Throws a TribError that names the file and its fault. Calls `check` for every key, and waits for the
- * promise that it may return.
+ * Throws a TribError that names the file and its fault. Calls `check` for every key of the file's slots, and waits for
+ * the promise that it may return.
  */
 export async function verifyFile(
-  { file, expected, warning }: ListedFile,
+  { file, expected, slots, warning }: ListedFile,
   onBytes: (bytes: number) => void,
-  check: (key: RdbKey) => Promise<void> | undefined = () => undefined,
-): Promise<FoundFile & { readonly warnings: readonly string[] }> {
+  check: (key: RdbKey) => Promise<void> | undefined,
+): Promise<{ readonly found: FoundFile; readonly origin: Origin; readonly warnings: readonly string[] }> {
   const modifiedMs = await modifiedAt(file);
   const { bytes, sha256 } = await readSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
@@ -41,13 +51,18 @@ export async function verifyFile(
       `its ${expected.bytes === bytes ? 'SHA-256' : 'size'} differs from ${MANIFEST_FILE}, so it was changed or damaged`,
     );
   }
-  let [keys, otherKeys] = [0, 0];
+  let [keys, otherKeys, strayKeys] = [0, 0, 0];
+  const isOwn = isKeyOf(slots);
   const functions: string[] = [];
   const scanner = scannerOfSummedFile();
   for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2), scanner)) {
     for (const item of items) {
       if (item.kind === 'function') {
         functions.push(item.code);
+        continue;
+      }
+      if (!isOwn(item.key)) {
+        strayKeys++;
         continue;
       }
       if (item.key.db === 0) keys++;
@@ -61,7 +76,51 @@ export async function verifyFile(
     warnings.push(
       `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
     );
-  return { file, bytes, sha256, modifiedMs, keys, otherKeys, functions, warnings };
+  if (strayKeys > 0)
+    warnings.push(
+      `Left out: ${counted(strayKeys, 'key')} in ${basename(file)} of slots that its master did not own. Clients did not see them, unless slots moved during the backup. To use them, copy the file alone into another folder.`,
+    );
+  const seconds = Number(scanner.aux.get('ctime'));
+  return {
+    found: {
+      file,
+      bytes,
+      sha256,
+      modifiedMs,
+      keys,
+      otherKeys,
+      strayKeys,
+      functions,
+      ...(slots && { slots }),
+    },
+    origin: {
+      savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
+      replicationId: scanner.aux.get('repl-id'),
+    },
+    warnings,
+  };
+}
+
+function isKeyOf(slots: VerifiedFile['slots']): (key: RdbKey) => boolean {
+  const own = slots && SlotSet.fromRanges(slots);
+  return ({ key }) => own === undefined || own.has(keySlot(key));
+}
+
+/** Reads the keys of a verified file's slots, one chunk at a time, and counts the others. Throws a TribError. */
+export async function* readKeysOf({
+  file,
+  slots,
+}: Pick<VerifiedFile, 'file' | 'slots'>): AsyncGenerator<{ keys: RdbKey[]; strayKeys: number }, void> {
+  const isOwn = isKeyOf(slots);
+  for await (const items of readItems(file)) {
+    const chunk = { keys: [] as RdbKey[], strayKeys: 0 };
+    for (const item of items) {
+      if (item.kind !== 'key') continue;
+      if (isOwn(item.key)) chunk.keys.push(item.key);
+      else chunk.strayKeys++;
+    }
+    yield chunk;
+  }
 }
 
 /** Throws a TribError ("unsafe") if the file has changed since its verification. */
@@ -86,7 +145,7 @@ export async function* readItems(
   scanner = scannerOfSummedFile(),
 ): AsyncGenerator<readonly RdbItem[], void> {
   try {
-    for await (const chunk of chunksOf(file, onBytes)) yield scanner.feed(chunk);
+    for await (const { rdb } of chunksOf(file, onBytes)) yield scanner.feed(rdb);
     scanner.end();
   } catch (error) {
     if (!isUnknownFormat(error, scanner)) throw asDamage(file, error);
@@ -105,8 +164,8 @@ async function readSums(
   const [sha256, checksum] = [createHash('sha256'), new RdbFileChecksum()];
   let bytes = 0;
   try {
-    for await (const chunk of chunksOf(file, onBytes)) {
-      checksum.feed(chunk);
+    for await (const { chunk, rdb } of chunksOf(file, onBytes)) {
+      checksum.feed(rdb);
       sha256.update(chunk);
       bytes += chunk.length;
     }
@@ -117,12 +176,29 @@ async function readSums(
   return { bytes, sha256: sha256.digest('hex') };
 }
 
-async function* chunksOf(file: string, onBytes: (bytes: number) => void): AsyncGenerator<Buffer, void> {
+/** `rdb`: the chunk without the mark of a diskless transfer. */
+async function* chunksOf(
+  file: string,
+  onBytes: (bytes: number) => void,
+): AsyncGenerator<{ readonly chunk: Buffer; readonly rdb: Buffer }, void> {
+  const rdbBytes = await bytesBeforeMark(file);
   let bytes = 0;
   for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes })) {
+    yield { chunk, rdb: chunk.subarray(0, Math.max(0, rdbBytes - bytes)) };
     bytes += chunk.length;
-    yield chunk;
     onBytes(bytes);
+  }
+}
+
+async function bytesBeforeMark(file: string): Promise<number> {
+  const handle = await open(file);
+  try {
+    const { size } = await handle.stat();
+    const end = Buffer.alloc(Math.min(size, MARKED_END_BYTES));
+    await handle.read(end, 0, end.length, size - end.length);
+    return size - markBytesIn(end);
+  } finally {
+    await handle.close();
   }
 }
 

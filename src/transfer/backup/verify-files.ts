@@ -1,0 +1,41 @@
+/** Verifies the files of a restore or a comparison: each by itself, then whether they are one set. Only reads. */
+import type { FoundFile } from '../../plan/steps/restore-files.ts';
+import type { RdbKey } from '../../protocol/rdb/scanner.ts';
+import type { Listing } from './list-files.ts';
+import { OneSet } from './one-set.ts';
+import { verifyFile } from './verify.ts';
+
+export interface Verifying {
+  readonly warn: (message: string) => void;
+  readonly onBytes?: (file: string, bytes: number) => void;
+  /** Gets each key of a file's slots. The verification waits for the promise that it may return. */
+  readonly check?: (key: RdbKey) => Promise<void> | undefined;
+  readonly onFile?: (file: FoundFile) => void;
+}
+
+/** Throws a TribError. */
+export async function verifyFiles(
+  { files, warnings }: Listing,
+  { warn, onBytes, check, onFile }: Verifying,
+): Promise<FoundFile[]> {
+  const set = new OneSet(files);
+  const all: FoundFile[] = [];
+  for (const listed of files) {
+    const verified = await verifyFile(
+      listed,
+      (bytes) => onBytes?.(listed.file, bytes),
+      (key) => {
+        set.addKey(listed, key);
+        return check?.(key);
+      },
+    );
+    const { found, origin } = verified;
+    set.addFile({ ...listed, ...origin, bytes: found.bytes });
+    for (const message of verified.warnings) warn(message);
+    onFile?.(found);
+    all.push(found);
+  }
+  await set.end();
+  for (const message of warnings) warn(message);
+  return all;
+}
