@@ -10,11 +10,13 @@ import { files } from '../protocol/rdb/recorded.ts';
 /** A master with all slots that accepts every RESTORE. */
 class OldMaster {
   readonly restored: (readonly string[])[] = [];
-  readonly #version: string;
+  /** Unix seconds; undefined if it lacks TIME. */
+  seconds: number | undefined = 4_000_000_000;
+  version: string;
   #server: ScriptedServer | undefined;
 
   constructor(version: string) {
-    this.#version = version;
+    this.version = version;
   }
 
   async start(): Promise<void> {
@@ -35,7 +37,8 @@ class OldMaster {
     const line = words.join(' ').toUpperCase();
     if (line === 'CLUSTER NODES') return bulk(this.#nodes());
     if (line === 'CLUSTER INFO') return bulk('cluster_state:ok\r\n');
-    if (line.startsWith('INFO')) return bulk(`redis_version:${this.#version}\r\n`);
+    if (line.startsWith('INFO')) return bulk(`redis_version:${this.version}\r\n`);
+    if (line === 'TIME' && this.seconds !== undefined) return `*2\r\n${bulk(`${this.seconds}`)}${bulk('0')}`;
     if (words[0] !== 'RESTORE') return `-ERR unknown command '${words[0]}'\r\n`;
     this.restored.push(words);
     return '+OK\r\n';
@@ -62,7 +65,7 @@ describe('A restore to servers before Redis 5.0', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('uses no option that they do not support, and the remaining time to live', async () => {
+  it('uses no option that they do not support, and the remaining time to live by their clock', async () => {
     // With idle times, and one key that expires in 2100.
     writeFileSync(join(dir, 'dump.rdb'), Buffer.from(files.lru, 'base64'));
     await master.restore(dir, { onlyDb0: true, functions: false });
@@ -73,7 +76,17 @@ describe('A restore to servers before Redis 5.0', () => {
     expect(options.size).toBe(6);
     const [leftMs = 0, ...others] = options.get('expiring') ?? [];
     expect(others).toEqual([]);
-    expect(Math.abs(Number(leftMs) + Date.now() - 4_102_444_800_123)).toBeLessThan(60_000);
+    expect(Math.abs(Number(leftMs) + 4_000_000_000_000 - 4_102_444_800_123)).toBeLessThan(60_000);
+  });
+
+  it('needs TIME, unlike one to later servers, which get every key with its expiry', async () => {
+    writeFileSync(join(dir, 'dump.rdb'), Buffer.from(files.lru, 'base64'));
+    master.seconds = undefined;
+    await expect(master.restore(dir, { onlyDb0: true, functions: false })).rejects.toThrow('refused TIME');
+    expect(master.restored).toEqual([]);
+    master.version = '6.0.16';
+    await master.restore(dir, { onlyDb0: true, functions: false });
+    expect(master.restored.find(([, key]) => key === 'expiring')?.[2]).toBe('4102444800123');
   });
 
   it('refuses streams before anything is sent', async () => {

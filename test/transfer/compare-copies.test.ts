@@ -1,8 +1,14 @@
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { compareCopies } from '../../src/transfer/migrate/compare-copies.ts';
-import { allServers, describeOn, withFieldExpiry, withVectorSets } from '../helpers/servers/engines.ts';
+import {
+  allServers,
+  describeOn,
+  isRedis6,
+  withFieldExpiry,
+  withVectorSets,
+} from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
 
 const laterMs = Date.now() + 7_200_000;
@@ -63,6 +69,24 @@ describeOn(allServers, (engine) => {
       differing: ['hash', 'zset'],
       missing: ['set'],
     });
+  });
+
+  it('Expiries are compared also for a user who may not run PEXPIRETIME and TIME', async () => {
+    await write(0, ['SET', 'same', 'v', 'PXAT', laterMs], ['SET', 'later', 'v', 'PXAT', laterMs]);
+    await write(1, ['SET', 'same', 'v', 'PXAT', laterMs], ['SET', 'later', 'v', 'PXAT', laterMs + 60_000]);
+    const expected = { equal: ['same'], differing: ['later'], missing: [] };
+    expect(await compare('same', 'later')).toEqual(expected);
+    const isOld = isRedis6(engine);
+    await write(1, ['ACL', 'SETUSER', 'default', '-time', ...(isOld ? [] : ['-pexpiretime'])]);
+    onTestFinished(() => write(1, ['ACL', 'SETUSER', 'default', '+@all']));
+    expect(await compare('same', 'later')).toEqual(expected);
+  });
+
+  it('A denied ASKING is an error, since the keys would seem to be missing', async () => {
+    await write(0, ['SET', 'key', 'v']);
+    await write(1, ['ACL', 'SETUSER', 'default', '-asking']);
+    onTestFinished(() => write(1, ['ACL', 'SETUSER', 'default', '+@all']));
+    await expect(compare('key')).rejects.toThrow('refused ASKING');
   });
 
   if (withFieldExpiry.includes(engine))
