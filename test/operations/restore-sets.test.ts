@@ -190,6 +190,17 @@ describe('A backup of trib', () => {
     expect(await contents()).toEqual({ a: 'new' });
   });
 
+  it('with --partial says that a slot has changed its owner meanwhile', async () => {
+    const [owner, other] = [cluster.masterOf('a'), cluster.masterOf('b')];
+    const notes: string[] = [];
+    for await (const event of backup({ seeds: cluster.addresses, dir, partial: true })) {
+      if (event.type === 'checked') await (await cluster.openSlot('a', other)).finish();
+      if (event.type === 'note') notes.push(event.message);
+    }
+    await (await cluster.openSlot('a', owner)).finish();
+    expect(notes).toEqual(['Slots changed owners during the backup, so keys may be missing.']);
+  });
+
   it('is refused with a file too many or too few', async () => {
     await saved();
     const [name = ''] = readdirSync(dir).filter((each) => each.endsWith('.rdb'));

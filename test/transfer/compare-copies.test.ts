@@ -72,8 +72,13 @@ describeOn(allServers, (engine) => {
   });
 
   it('Expiries are compared also for a user who may not run PEXPIRETIME and TIME', async () => {
-    await write(0, ['SET', 'same', 'v', 'PXAT', laterMs], ['SET', 'later', 'v', 'PXAT', laterMs]);
-    await write(1, ['SET', 'same', 'v', 'PXAT', laterMs], ['SET', 'later', 'v', 'PXAT', laterMs + 60_000]);
+    for (const side of [0, 1] as const)
+      await write(
+        side,
+        ['MSET', 'same', 'v', 'later', 'v'],
+        ['PEXPIREAT', 'same', laterMs],
+        ['PEXPIREAT', 'later', laterMs + side * 60_000],
+      );
     const expected = { equal: ['same'], differing: ['later'], missing: [] };
     expect(await compare('same', 'later')).toEqual(expected);
     const isOld = isRedis6(engine);

@@ -78,10 +78,9 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
         saving = saved;
         return saved;
       });
-      const after = yield* surveySettled({ pool, clock }, [topology.seed, ...options.seeds]);
-      if (options.partial !== true) refuseMoved(topology, after);
-      else if (ownership(after) !== ownership(topology))
-        yield { type: 'note', severity: 'warning', message: ownersChanged };
+      const after = surveySettled({ pool, clock }, [topology.seed, ...options.seeds]);
+      if (options.partial === true) yield* warnIfMoved(topology, after);
+      else refuseMoved(topology, yield* after);
       const manifest: BackupManifest = {
         createdAt,
         currentEpoch: Math.max(0, ...topology.nodes.map(({ view }) => view?.currentEpoch ?? 0)),
@@ -207,6 +206,21 @@ function refuseMoved(before: Topology, after: Topology): void {
   throw new TribError('unsafe', `${ownersChanged} The backup was deleted.`, {
     hint: 'Try again when no slots move and no failover is in progress.',
   });
+}
+
+/** A partial backup is kept also if the cluster has changed or failed meanwhile. */
+async function* warnIfMoved(
+  before: Topology,
+  after: AsyncGenerator<TribEvent, Topology>,
+): AsyncGenerator<TribEvent, void> {
+  let message = ownersChanged;
+  try {
+    if (ownership(yield* after) === ownership(before)) return;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    message = `It is unknown whether slots changed owners during the backup. ${error.message}`;
+  }
+  yield { type: 'note', severity: 'warning', message };
 }
 
 function ownership(topology: Topology): string {
