@@ -66,7 +66,11 @@ export async function* runPlan(
     ...plan.options,
     random: tools.random,
     mayEvict: (id) => mayEvict(plan, id),
-    keysFor: (id) => facts.flows.reduce((sum, { target, keys }) => sum + (target.id === id ? keys : 0), 0),
+    // A sync has no end, and deletes keys that it has written.
+    keysFor: (id) =>
+      plan.operation === 'sync'
+        ? Number.POSITIVE_INFINITY
+        : facts.flows.reduce((sum, { target, keys }) => sum + (target.id === id ? keys : 0), 0),
   });
   try {
     await claim.announce();

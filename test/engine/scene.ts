@@ -298,7 +298,7 @@ export class Scene {
 }
 
 /** Follows MOVED and ASK. Keys that do not exist are left out. */
-async function read(
+export async function read(
   port: number,
   keys: readonly string[],
   isAsking = false,

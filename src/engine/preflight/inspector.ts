@@ -113,7 +113,7 @@ export class Inspector {
       const { dataBytes } = memoryOf(own[0]?.source?.info ?? new Map());
       let known = this.#measured.get(name);
       if (known === undefined || dataBytes > known.dataBytes * outdatedGrowth + outdatedBytes) {
-        const scope = { topology, effort, steps: steps.size, connect, nowMs: this.#tools.clock.nowMs() };
+        const scope = { topology, effort, steps: steps.size, connect, clock: this.#tools.clock };
         known = { dataBytes, loads: await measure(step, own, scope) };
         this.#measured.set(name, known);
       }

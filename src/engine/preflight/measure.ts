@@ -3,6 +3,7 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
+import type { Clock } from '../../core/clock.ts';
 import type { RestoreFiles, Step } from '../../plan/plan.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
@@ -11,8 +12,9 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
-import { readItems } from '../../transfer/backup/verify.ts';
+import { readKeysOf } from '../../transfer/backup/verify.ts';
 import { Scope as KeyScope } from '../../transfer/live/scope.ts';
+import { earliestClock } from '../../transfer/server-clock.ts';
 import type { LargeKey, Load, Route, Server } from './facts.ts';
 import { tableBytesOfKey } from './key-overhead.ts';
 
@@ -28,7 +30,7 @@ export interface Scope {
   readonly effort: Effort;
   /** Number of steps that share the effort. */
   readonly steps: number;
-  readonly nowMs: number;
+  readonly clock: Clock;
   readonly connect: (server: Server) => NodeClient;
 }
 
@@ -192,7 +194,7 @@ function spread(keys: readonly Buffer[]): Buffer[] {
 
 /** Reads the files only if the effort is full. */
 async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope: Scope): Promise<Load[]> {
-  if (scope.effort !== 'full') {
+  if (scope.effort !== 'full' || routes.length === 0) {
     const keys = step.files.reduce((sum, file) => sum + file.keys, 0);
     return routes.map(({ target }) => {
       const share = (nodeById(scope.topology, target.id)?.slotCount ?? 0) / SLOT_COUNT;
@@ -210,18 +212,20 @@ async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope:
     unweighed: [] as { readonly db: number; readonly key: Buffer; readonly bytes: number }[],
   }));
   const byId = new Map(loads.map((load) => [load.target.id, load]));
-  for (const { file } of step.files) {
-    for await (const items of readItems(file)) {
-      for (const item of items) {
-        if (item.kind !== 'key' || (item.key.db !== 0 && step.allDatabases !== true)) continue;
-        const { db, object, expireAtMs } = item.key;
-        const load = byId.get(owners[keySlot(item.key.key)]?.id ?? '');
-        if (load === undefined || (expireAtMs !== -1 && expireAtMs <= scope.nowMs)) continue;
-        const key = Buffer.from(item.key.key, 'latin1');
+  const targets = routes.map(({ target }) => scope.connect(target));
+  const nowMs = (await earliestClock(targets, scope.clock)).nowMs();
+  for (const file of step.files) {
+    for await (const { keys } of readKeysOf(file)) {
+      for (const found of keys) {
+        if (found.db !== 0 && step.allDatabases !== true) continue;
+        const { db, object, expireAtMs } = found;
+        const load = byId.get(owners[keySlot(found.key)]?.id ?? '');
+        if (load === undefined || (expireAtMs !== -1 && expireAtMs <= nowMs)) continue;
+        const key = Buffer.from(found.key, 'latin1');
         if (load.keys++ < measuredKeys.rough) load.sample.push(key);
         if (object.body.length > load.limit)
           load.largeKeys.push({ key, bytes: object.body.length, isPayload: true });
-        load.unweighed.push({ db, key, bytes: estimateKeyBytes(item.key, load.target.info) });
+        load.unweighed.push({ db, key, bytes: estimateKeyBytes(found, load.target.info) });
       }
       // A resumed restore finds keys that are there already.
       for (const load of loads) load.bytes += await growthBy(load.unweighed.splice(0), load.target, scope);

@@ -41,7 +41,7 @@ export class SpotCheck {
   /** The user may not look for keys on the source or the target. */
   isDenied = false;
 
-  /** `expectedKeys`: about how many keys the target will receive. */
+  /** `expectedKeys`: about how many keys the target will receive. Infinite: pick none. */
   constructor(target: () => NodeClient, expectedKeys: number, clock: Clock, random: Random) {
     this.#target = target;
     this.#clock = clock;
@@ -61,7 +61,7 @@ export class SpotCheck {
 
   pick<T>(keys: readonly T[]): T[] {
     const picked: T[] = [];
-    if (this.isDenied) return picked;
+    if (this.rate === 0) return picked;
     let at = this.#toSkip;
     for (; at < keys.length; at += 1 + this.#nextGap()) {
       picked.push(keys[at] as T);

@@ -152,13 +152,15 @@ export class KeySender {
 
   /** `asking`: ASKING precedes each command. Throws a TribError. */
   async #write({ node, db }: Place, entries: readonly Entry[], asking: boolean): Promise<readonly Reply[]> {
-    const { pool, moveOptions, guards, pace } = this.#context;
-    pace?.throttle.noteOwn(pool.at(node), ['UNLINK']);
+    const { pool, moveOptions, guards, pace, clock } = this.#context;
+    pace?.throttle.noteOwn(pool.at(node), ['UNLINK', 'PTTL']);
     const commands = encodeEntries(entries, this.#destination, asking);
     // A repeated RESTORE finds the key of the first one, which is equal.
     const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
-    const transmit = (): Promise<Reply[]> =>
-      pool
+    let sentMs = 0;
+    const transmit = (): Promise<Reply[]> => {
+      sentMs = clock.monotonicMs();
+      return pool
         .at(node, 'restore')
         .in(db)
         .pipeline(commands, options)
@@ -166,12 +168,30 @@ export class KeySender {
           if (error instanceof ConnectionLost) await this.#refuseOversized(node, entries, error.message);
           throw error;
         });
+    };
     const batch = { database: db, keys: entries.map(({ key }) => key) };
     const replies = await guards.of(node).send(batch, this.#context, transmit);
+    if (!asking) this.#spotCheck(node, entries, replies, sentMs);
     const last = replies.at(-1);
     if (last instanceof ReplyError && isBulkTooLong(last.message))
       await this.#refuseOversized(node, entries, last.message);
     return replies;
+  }
+
+  #spotCheck(node: Peer, entries: readonly Entry[], replies: readonly Reply[], sentMs: number): void {
+    const { guards, clock } = this.#context;
+    const { spotCheck } = guards.of(node);
+    const picked = spotCheck
+      .pick(entries)
+      .filter((entry) => entry.object !== undefined && String(replies[entries.indexOf(entry)]) === 'OK');
+    // If the clock of the server is unknown, it counts from 0.
+    const nowMs = Math.max(this.#destination.nowMs(), clock.nowMs());
+    const sample = picked.map(({ db, key, expireAtMs }) => ({
+      database: db,
+      key: Buffer.from(key, 'latin1'),
+      expiresMs: expireAtMs === -1 ? Number.POSITIVE_INFINITY : sentMs + expireAtMs - nowMs,
+    }));
+    spotCheck.expect(sample, sentMs);
   }
 
   #refuseOversized(node: Peer, entries: readonly Entry[], failure: string): Promise<void> {
