@@ -1,5 +1,5 @@
 /** Makes one command that a client sends to a bundled node in this process fail, and records which commands arrive. */
-import type { Client } from '../../src/node/clients/connections/client.ts';
+import type { Client } from '../../src/node/clients/client.ts';
 import { HELD } from '../../src/node/commands/dispatch/dispatcher.ts';
 import { Interceptor } from '../../src/testing/in-process/interceptor.ts';
 import type { TestNode } from '../../src/testing/index.ts';
