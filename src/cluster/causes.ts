@@ -5,9 +5,25 @@
 import { counted } from '../core/counted.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasAllWritesOf, hasSynced, keysLost, keysOf } from './copies.ts';
+import { describeAge } from './copy-age.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
-import { describeAbsence, describeState, isAlone, isUp, loadingMasters, stateOf } from './node-state.ts';
-import { keysDiscarded, type Outage, type Recovery, replacesUnreachable, strandedKeys } from './recovery.ts';
+import {
+  describeAbsence,
+  describeState,
+  isAlone,
+  isUp,
+  loadingMasters,
+  stateOf,
+  strangerAt,
+} from './node-state.ts';
+import {
+  keysDiscarded,
+  type Outage,
+  type Recovery,
+  replacesUnreachable,
+  strandedKeys,
+  writesAtRisk,
+} from './recovery.ts';
 import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
@@ -27,12 +43,13 @@ import {
 
 export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
   const shards = recovery.outages.map((outage) => outageFinding(topology, recovery, outage));
-  const isUrgent = ({ remedies = [] }: Finding): boolean =>
+  const isUrgent = ({ remedies = [] }: Finding, index: number): boolean =>
+    !lastResorts(topology, recovery).includes(recovery.outages[index] as Outage) &&
     remedies.some(({ action, alternative }) => !alternative && (action === 'run' || action === 'save'));
   return [
     ...shards.filter(isUrgent),
     ...splitFindings(topology, recovery),
-    ...shards.filter((finding) => !isUrgent(finding)),
+    ...shards.filter((finding, index) => !isUrgent(finding, index)),
     ...chainFindings(topology, recovery),
     ...outsiderFindings(topology, recovery),
   ];
@@ -52,6 +69,7 @@ function needsOperator(topology: Topology, recovery: Recovery): boolean {
       topology.nodes.some((node) => isUp(node) && node.suspectedBy.length > 0)) ||
     rivals.some(({ losesData }) => losesData) ||
     outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
+    outages.some((outage) => writesAtRisk(topology, outage) !== undefined) ||
     rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
   );
 }
@@ -79,7 +97,29 @@ export function fixRemedy(topology: Topology, recovery: Recovery, text: string):
   return command === undefined ? checkAgain(topology) : { action: 'run', text, command };
 }
 
-function lossyFix(topology: Topology, recovery: Recovery, text: string, discards: string): Remedy {
+/** Shards whose best data may be on the disk of a node that is down. `trib fix` gives it up only as a last resort. */
+function lastResorts(topology: Topology, { outages }: Recovery): Outage[] {
+  return outages.filter(
+    (outage) => outage.decision.action === 'give-up' || writesAtRisk(topology, outage) !== undefined,
+  );
+}
+
+/** What `trib fix` discards of these shards. */
+function lossesOf(topology: Topology, outages: readonly Outage[]): string[] {
+  const givenUp = outages.flatMap(({ decision, slots }) =>
+    decision.action === 'give-up' ? slots.ranges() : [],
+  );
+  return [
+    ...(givenUp.length === 0
+      ? []
+      : [`the keys of slots ${formatRanges(SlotSet.fromRanges(givenUp).ranges(), ',')}`]),
+    ...outages.flatMap((outage) => writesAtRisk(topology, outage) ?? []),
+  ];
+}
+
+/** The command repairs all shards, so it also names what the others lose. */
+function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
+  const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
   return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
 }
 
@@ -127,6 +167,8 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
   const sentences = [`${name} ${describeAbsence(topology, master)}`];
   if (copies.length > 0) sentences.push(`Copies: ${holdings(copies)}.`);
   else if (decision.action === 'give-up') sentences.push('No node that answers has a copy.');
+  if ('heir' in decision && writesAtRisk(topology, outage) !== undefined)
+    sentences.push(`${nameOfNode(decision.heir)} ${describeAge(decision.heir)}.`);
   if (decision.action === 'wait' && decision.node !== master)
     sentences.push(
       `${nameOfNode(decision.node)} may have the best copy, and ${describeState(topology, decision.node)}.`,
@@ -137,6 +179,12 @@ function outageFinding(topology: Topology, recovery: Recovery, outage: Outage): 
 function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage): Remedy[] {
   const { decision, master, copies } = outage;
   const discarded = keysDiscarded(outage);
+  if (master !== undefined && writesAtRisk(topology, outage) !== undefined)
+    return [
+      // A master that returns without its data empties them.
+      ...copies.filter((copy) => keysOf(copy) > 0).map(saveRemedy),
+      ...lastRemedies(topology, recovery, master),
+    ];
   if ('heir' in decision && discarded > 0) {
     const fuller = copies.filter((copy) => keysLost(decision.heir, copy) > 0);
     const text = `Then let ${nameOfNode(decision.heir)}, which is the most recent, serve the slots`;
@@ -245,7 +293,7 @@ function waitingRemedies(
   ];
 }
 
-/** For a shard without a copy. */
+/** For a shard without a copy that is known to be recent. */
 function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNode): Remedy[] {
   const down = [master, ...replicasOf(topology, master.id)].filter(
     (node) => stateOf(topology, node) === 'down',
@@ -258,6 +306,10 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
         'If a node of this shard runs with another ID or address, or was forgotten, add it',
       ),
     );
+  if (stateOf(topology, master) === 'replaced' && strangerAt(topology, master) === undefined)
+    remedies.push(
+      listRemedy(topology, 'If the node that took its address is down, start it with its data, and add it'),
+    );
   if (down.length > 0) {
     const text =
       down.length === 1
@@ -265,21 +317,24 @@ function lastRemedies(topology: Topology, recovery: Recovery, master: ClusterNod
         : `Of ${namesOf(down)}, start the one with the newest data on disk, and check again before you start the others`;
     remedies.push({ action: 'start', text, nodes: down.map(({ id }) => id) });
   }
-  const lost = recovery.outages.filter(({ decision }) => decision.action === 'give-up');
+  const lost = lastResorts(topology, recovery);
   const isRefused = needsOperator(topology, {
     ...recovery,
     outages: recovery.outages.filter((outage) => !lost.includes(outage)),
   });
   // One command gives up all these shards, so it comes after the attempts to start each.
   if (isRefused || lost.at(-1)?.master !== master) return remedies;
+  const hasOldCopies = lost.some(({ decision }) => decision.action !== 'give-up');
+  const whose = lost.length === 1 ? nameOfNode(master) : `these ${lost.length} masters`;
   const giveUp: Remedy = {
     action: 'run',
-    text:
-      lost.length === 1
+    text: hasOldCopies
+      ? `If the data of ${whose} is gone for good, continue with what is left`
+      : lost.length === 1
         ? 'If the data is gone for good, serve the slots without it'
         : `If the data of these ${lost.length} shards is gone for good, serve their slots without it`,
-    discards: `the keys of slots ${formatRanges(SlotSet.fromRanges(lost.flatMap(({ slots }) => slots.ranges())).ranges(), ',')}`,
-    command: fixLine(topology, recovery),
+    discards: lossesOf(topology, lost).join(', and '),
+    command: `${fixLine(topology, recovery)}${hasOldCopies ? ' --allow-data-loss' : ''}`,
   };
   return [...remedies, { ...giveUp, alternative: true }];
 }

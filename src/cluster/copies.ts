@@ -7,7 +7,7 @@
 
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { isAlone } from './node-state.ts';
-import { type ClusterNode, lineIn, nodeById, type Topology } from './topology.ts';
+import { type ClusterNode, lineIn, mastersOf, nodeById, type Topology } from './topology.ts';
 
 /** A smaller lag is normal under load. */
 export const tolerableLagBytes = 1_000_000;
@@ -42,6 +42,19 @@ export function lagBehind(node: ClusterNode, other: ClusterNode): number | undef
     if (reached !== undefined) return offset - reached;
   }
   return undefined;
+}
+
+/** The keys of all masters. A master that has not yet noticed its failover has the same keys as its successor. */
+export function totalKeys(topology: Topology): number {
+  const promoted = mastersOf(topology).filter(({ view }) => view?.replication.former !== undefined);
+  const isReplaced = (node: ClusterNode): boolean =>
+    promoted.some(
+      (heir) =>
+        heir.configEpoch > node.configEpoch &&
+        heir.view?.replication.former?.id === node.view?.replication.id &&
+        (node.slotCount === 0 || heir.slots[0]?.first === node.slots[0]?.first),
+    );
+  return mastersOf(topology).reduce((sum, node) => sum + (isReplaced(node) ? 0 : keysOf(node)), 0);
 }
 
 /** True if `node` has applied every write that `other` has. */

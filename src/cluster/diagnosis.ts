@@ -85,6 +85,8 @@ function causeOf(
         about(id, 'replica-without-master') ??
         any(['partition', 'split-brain'])
       );
+    case 'no-automatic-failover':
+      return about(id, ...outages, 'unreachable');
     case 'no-failover-majority':
       return about(undefined, 'uncovered-slots');
     case 'not-serving':

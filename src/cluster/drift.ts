@@ -33,6 +33,11 @@ export function findDrift(topology: Topology): Finding[] {
   ];
 }
 
+/** True for findings about the settings that a plan changes while it runs, and restores itself. */
+export function isOfTemporarySetting({ message }: Pick<Finding, 'message'>): boolean {
+  return /cluster-allow-replica-migration|cluster-replica-no-failover/.test(message);
+}
+
 function differing(name: string, nodes: readonly ClusterNode[], seeds: string): Finding[] {
   const groups = grouped(nodes, ({ view }) => view?.settings?.get(name));
   if (groups.size < 2) return [];

@@ -10,6 +10,7 @@ import { formatRanges, rangesOf, type SlotRange } from '../protocol/slots/slot-s
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
+import { findIneligibleReplicas } from './eligibility.ts';
 import { isSettled } from './merge.ts';
 import {
   describeFailedMigration,
@@ -54,6 +55,8 @@ export type FindingKind =
   | 'replica-without-master'
   | 'outsider'
   | 'no-failover-majority'
+  | 'no-automatic-failover'
+  | 'misplaced-keys'
   | 'not-in-cluster'
   | 'unreachable'
   | 'failing'
@@ -127,6 +130,7 @@ export function findProblems(given: Topology): Finding[] {
     ...findRefusedWrites(topology),
     ...incompatibleServers(topology),
     ...findRisks(topology),
+    ...findIneligibleReplicas(topology),
     ...findDrift(topology),
     ...findUntestedVersions(topology),
     ...migratingSlots(topology),

@@ -57,7 +57,7 @@ export function peerConnectedTo(topology: Topology, { id }: ClusterNode): NodeVi
 }
 
 /** The outsider at the address of a member. Replicas keep the address of their master after the bus has dropped it. */
-function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefined {
+export function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefined {
   const addresses = [
     node.address,
     ...replicasOf(topology, node.id).flatMap(({ view }) => view?.replication.source ?? []),
@@ -69,7 +69,9 @@ function strangerAt(topology: Topology, node: ClusterNode): ClusterNode | undefi
 export function describeState(topology: Topology, node: ClusterNode): string {
   switch (stateOf(topology, node)) {
     case 'up':
-      return 'answers';
+      return node.view?.countFailure === undefined
+        ? 'answers'
+        : `did not count its keys (${node.view.countFailure.replace(/\.$/, '')})`;
     case 'down':
       return 'does not answer';
     case 'loading':

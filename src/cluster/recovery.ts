@@ -18,7 +18,8 @@ import {
   slotsFollowedBy,
   unplacedCopies,
 } from './copies.ts';
-import { isAlone, isGone, isUp, stateOf } from './node-state.ts';
+import { writesMissed } from './copy-age.ts';
+import { isAlone, isGone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { homeFor } from './replica-homes.ts';
 import { hasLostAddresses } from './separation.ts';
 import { findSides, type Sides } from './sides.ts';
@@ -107,9 +108,24 @@ export function keysDiscarded({ copies, decision }: Outage): number {
   return 'heir' in decision ? Math.max(0, ...copies.map((copy) => keysLost(decision.heir, copy))) : 0;
 }
 
+/** The writes that the heir may lack, and that only the files of the absent master would have: a noun phrase. */
+export function writesAtRisk(topology: Topology, { master, decision }: Outage): string | undefined {
+  if (master === undefined || isUp(master) || !('heir' in decision)) return undefined;
+  // The master itself has returned with a new ID.
+  if (decision.heir.role === 'master' && hasReplaced(topology, decision.heir, master)) return undefined;
+  return writesMissed(topology, decision.heir, master);
+}
+
+/** Peers drop the address of an old ID, and only its replicas keep it. */
+function hasReplaced(topology: Topology, node: ClusterNode, master: ClusterNode): boolean {
+  if (stateOf(topology, master) !== 'replaced') return false;
+  const stranger = strangerAt(topology, master);
+  return stranger === undefined || stranger.id === node.id;
+}
+
 /** The keys of a replica outside any shard, unless a master continues its history. */
 export function strandedKeys(topology: Topology, replica: ClusterNode): number {
-  if (replica.view?.keysBySlot === undefined) return 0;
+  if ((replica.view?.keysBySlot ?? replica.view?.countFailure) === undefined) return 0;
   const successors = slotHolders(topology).filter((master) => lagBehind(master, replica) !== undefined);
   return Math.min(keysOf(replica), ...successors.map((master) => keysLost(master, replica)));
 }
@@ -147,7 +163,7 @@ function unservedShards(topology: Topology): Outage[] {
 }
 
 function masterlessShards(topology: Topology, slots: SlotSet, unplaced: readonly ClusterNode[]): Outage[] {
-  const unasked = topology.outsiders?.find((node) => !isUp(node));
+  const unasked = topology.outsiders?.find((node) => !isUp(node)) ?? uncountedNode(topology);
   if (unasked !== undefined)
     return [{ slots, master: undefined, copies: [], decision: { action: 'wait', node: unasked } }];
   const holders = unplaced.filter((node) => holdsMostly(node, slots));
@@ -155,6 +171,11 @@ function masterlessShards(topology: Topology, slots: SlotSet, unplaced: readonly
   const [hidden] = copies;
   if (hidden === undefined || holders.length > 0) return unassignedShards(topology, slots, holders);
   return [{ slots, master: undefined, copies, decision: { action: 'save', node: hidden } }];
+}
+
+/** A node whose keys may belong to any slot. */
+function uncountedNode({ nodes, outsiders = [] }: Topology): ClusterNode | undefined {
+  return [...nodes, ...outsiders].find(({ view }) => view?.countFailure !== undefined);
 }
 
 /** Since 8.4, Redis counts only the keys of slots that a node or its master owns or imports. */
@@ -176,7 +197,8 @@ function decide(
   const running = [master, ...replicas, ...(topology.outsiders ?? [])].find(
     (node) => !isUp(node) && !isGone(topology, node),
   );
-  if (running !== undefined) return { action: 'wait', node: running };
+  const unknown = running ?? uncountedNode(topology);
+  if (unknown !== undefined) return { action: 'wait', node: unknown };
   if (best === undefined || (keysOf(best) === 0 && !hasSynced(best))) return { action: 'give-up', master };
   return best.masterId === master.id ? { action: 'promote', heir: best, master } : adoption(topology, best);
 }

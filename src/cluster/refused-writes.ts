@@ -1,14 +1,14 @@
 /**
- * Finds masters that refuse writes although their slots are served: after a failed save, without enough replicas, or
- * out of memory. Pure.
+ * Finds masters that refuse or hold writes although their slots are served: after a failed save, without enough
+ * replicas, out of memory, or paused. Pure.
  * Source: Redis 7.0 server.c processCommand, writeCommandsDeniedByDiskError.
  */
 
-import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
 import type { Finding } from './health.ts';
-import type { Remedy } from './remedy.ts';
-import { seedsOf } from './remedy.ts';
-import { type ClusterNode, mastersOf, nameOfNode, type Topology } from './topology.ts';
+import { memoryOf } from './memory.ts';
+import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { type ClusterNode, mastersOf, type NodeView, nameOfNode, type Topology } from './topology.ts';
 import { isLocked } from './write-lock.ts';
 
 /** Settings that decide it, beside those that all nodes should share. */
@@ -20,15 +20,17 @@ interface Refusal {
   /** Completes "Master X refuses writes". */
   readonly reason: string;
   readonly remedy: Remedy;
+  /** Takes the place of a remedy that needs a cluster. */
+  readonly inGroup?: Remedy | undefined;
 }
 
 export function findRefusedWrites(topology: Topology): Finding[] {
   const seed = seedsOf(topology);
   return mastersOf(topology).flatMap((node) =>
-    refusalsOf(node, seed).map(({ reason, remedy }) => ({
+    writeObstaclesOf(node, seed).map(({ severity, predicate, remedy }) => ({
       kind: 'refuses-writes',
-      severity: 'error',
-      message: `Master ${nameOfNode(node)} refuses writes: ${reason}.`,
+      severity,
+      message: `Master ${nameOfNode(node)} ${predicate}.`,
       nodes: [node.id],
       slots: [],
       remedies: [remedy],
@@ -36,10 +38,54 @@ export function findRefusedWrites(topology: Topology): Finding[] {
   );
 }
 
-function refusalsOf({ view, address }: ClusterNode, seed: string): Refusal[] {
-  const { info, settings } = view ?? {};
-  return info === undefined || settings === undefined ? [] : writeRefusalsOf(info, settings, address, seed);
+interface Obstacle extends Pick<Refusal, 'remedy' | 'inGroup'> {
+  /** "warning": it depends on settings that trib may not read. */
+  readonly severity: 'error' | 'warning';
+  /** Completes "Master X". */
+  readonly predicate: string;
 }
+
+interface Master {
+  readonly address: ClusterNode['address'];
+  readonly view: Pick<NodeView, 'info' | 'settings' | 'pause'> | undefined;
+}
+
+/** What keeps the writes of clients from succeeding. Empty if INFO was not queried. */
+export function writeObstaclesOf({ view, address }: Master, seed: string): Obstacle[] {
+  const { info, settings, pause } = view ?? {};
+  if (info === undefined) return [];
+  const found = writeRefusalsOf(info, settings ?? new Map(), address, seed).map(
+    ({ reason, remedy, inGroup }): Obstacle => ({
+      severity: 'error',
+      predicate: `refuses writes: ${reason}`,
+      remedy,
+      inGroup,
+    }),
+  );
+  if (!settings?.has('stop-writes-on-bgsave-error') && info.get('rdb_last_bgsave_status') === 'err')
+    found.push({
+      severity: 'warning',
+      predicate: 'may refuse writes: its last save to disk failed, and it refuses CONFIG GET',
+      remedy: saveFailureRemedy,
+    });
+  // The pause is part of the lock.
+  if (pause === undefined || isLocked(settings ?? new Map())) return found;
+  const left = pause.leftMs === undefined ? '' : ` for another ${Math.ceil(pause.leftMs / 1000)} s`;
+  const remedy: Remedy = {
+    action: 'inspect',
+    text: 'Unless a failover or a cutover is running, end the pause',
+    command: redisCli({ address }, 'client unpause'),
+  };
+  return [
+    ...found,
+    { severity: 'error', predicate: `holds writes: it is paused${left} (CLIENT PAUSE)`, remedy },
+  ];
+}
+
+const saveFailureRemedy: Remedy = {
+  action: 'inspect',
+  text: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
+};
 
 /** Why a master refuses writes. */
 export function writeRefusalsOf(
@@ -54,10 +100,7 @@ export function writeRefusalsOf(
     found.push({
       code: 'MISCONF',
       reason: 'its last save to disk failed (MISCONF)',
-      remedy: {
-        action: 'inspect',
-        text: 'See its log and the free space of its disk. The next BGSAVE that succeeds ends it',
-      },
+      remedy: saveFailureRemedy,
     });
   }
   if (info.get('aof_enabled') === '1' && info.get('aof_last_write_status') === 'err') {
@@ -97,17 +140,20 @@ export function writeRefusalsOf(
               text: 'Start its replicas again, or add one',
               command: `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
             },
+      inGroup: { action: 'inspect', text: 'Start its replicas and let them synchronize, or add one' },
     });
   }
-  if (isFull(info)) {
+  const full = whyFull(info);
+  if (full !== undefined) {
     found.push({
       code: 'OOM',
-      reason: 'it has reached maxmemory, and its maxmemory-policy is noeviction (OOM)',
+      reason: `it has reached maxmemory, and its maxmemory-policy ${full} (OOM)`,
       remedy: {
         action: 'inspect',
         text: 'Raise maxmemory, or move slots to other masters',
         command: `trib rebalance ${seed} --by memory`,
       },
+      inGroup: { action: 'inspect', text: 'Raise maxmemory, or delete keys' },
     });
   }
   return found;
@@ -135,8 +181,12 @@ export function syncingReplicas(info: InfoFields): number {
   return [...info].filter(([name, link]) => /^slave\d+$/.test(name) && !link.includes('state=online')).length;
 }
 
-function isFull(info: InfoFields): boolean {
-  const limit = infoNumber(info, 'maxmemory') ?? 0;
-  const used = (infoNumber(info, 'used_memory') ?? 0) - (infoNumber(info, 'mem_not_counted_for_evict') ?? 0);
-  return limit > 0 && used > limit && info.get('maxmemory_policy') === 'noeviction';
+/** Completes "its maxmemory-policy". Undefined if the server has room, or can make some. */
+function whyFull(info: InfoFields): string | undefined {
+  const { usedBytes, limitBytes, policy, evicts } = memoryOf(info);
+  if (usedBytes <= limitBytes) return undefined;
+  if (!evicts) return 'is noeviction';
+  if (policy.startsWith('volatile'))
+    return infoVolatileKeys(info) === 0 ? `${policy} finds no key with a time to live` : undefined;
+  return infoKeyCount(info) === 0 ? `${policy} has no key left to evict` : undefined;
 }

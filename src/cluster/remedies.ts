@@ -1,4 +1,5 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
+import { secondsGone } from './copy-age.ts';
 import type { Finding } from './health.ts';
 import { isUp, stateOf } from './node-state.ts';
 import { argumentFor, type Remedy, redisCli, seedsOf } from './remedy.ts';
@@ -123,7 +124,7 @@ function forgottenShard({ slots }: Finding, topology: Topology): Remedy[] {
   return [
     listRemedy(
       topology,
-      'If a node that the cluster has forgotten may have their keys, add its address first',
+      'If a node that the cluster has forgotten may have their keys, add its address first; start it if it is down',
     ),
   ];
 }
@@ -155,7 +156,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const inspect = (text: string): Remedy => ({ action: 'inspect', text, nodes });
   switch (stateOf(topology, node)) {
     case 'up':
-      return [];
+      return node.view?.countFailure === undefined ? [] : [{ ...checkAgain(topology), text: 'Check again' }];
     case 'loading':
       return [{ action: 'wait', text: `Wait until ${name} has loaded its data`, nodes }];
     case 'busy':
@@ -182,14 +183,17 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         {
           action: 'connect',
           nodes,
-          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If it has just failed, check again after the node timeout`,
+          text: `Run trib on a host that reaches ${name}, add --proxy, or list a forwarded port for it too. If it has just failed, check again after the node timeout${node.silence?.includes('did not answer') ? '. If it accepts connections but answers no client, it may be under CLIENT PAUSE ALL, which ends only by itself' : ''}`,
         },
       ];
     case 'down': {
-      const start: Remedy = { action: 'start', text: `Start ${name} again`, nodes };
+      const start: Remedy[] = [
+        ...fileRemedies(topology, node),
+        { action: 'start', text: `Start ${name} again`, nodes },
+      ];
       return isRemovable(topology, node)
-        ? [start, { ...removal(topology, node, 'Or remove it'), alternative: true }]
-        : [start];
+        ? [...start, { ...removal(topology, node, 'Or remove it'), alternative: true }]
+        : start;
     }
     case 'replaced':
     case 'other-cluster':
@@ -200,6 +204,23 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         isRemovable(topology, node) ? removal(topology, node, 'Remove its old ID') : checkAgain(topology),
       ];
   }
+}
+
+/** A node without slots copies a master when it returns. If that has restarted since, it may have less data. */
+function fileRemedies(topology: Topology, node: ClusterNode): Remedy[] {
+  const master = nodeById(topology, node.masterId ?? '');
+  const goneSeconds = secondsGone(topology, node) ?? Number.POSITIVE_INFINITY;
+  // Uptimes are rounded down to seconds.
+  const mayHaveRestarted = ({ view }: ClusterNode): boolean =>
+    view?.failedSeconds?.has(node.id) !== true &&
+    (view?.uptimeSeconds ?? Number.POSITIVE_INFINITY) <= goneSeconds + 1;
+  const isInDoubt =
+    master === undefined
+      ? slotHolders(topology).some(mayHaveRestarted)
+      : !isUp(master) || mayHaveRestarted(master);
+  if (!isInDoubt || node.suspectedBy.length === 0) return [];
+  const text = `Copy the files of ${nameOfNode(node)} first: it overwrites them with the data of a master that may have lost writes since`;
+  return [{ action: 'save', text, nodes: [node.id] }];
 }
 
 export function checkAgain(topology: Topology): Remedy {

@@ -46,6 +46,6 @@ export function argumentFor(node: ClusterNode): string {
 }
 
 /** A command for a single server. */
-export function redisCli({ address }: ClusterNode, words: string): string {
+export function redisCli({ address }: Pick<ClusterNode, 'address'>, words: string): string {
   return `redis-cli -h ${address.host} -p ${address.port} ${words}`;
 }

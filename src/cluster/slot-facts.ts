@@ -4,8 +4,10 @@
  */
 
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import type { Finding, Severity } from './health.ts';
 import { isUp } from './node-state.ts';
+import { describeRemedies, type Remedy, seedsOf } from './remedy.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
@@ -87,4 +89,14 @@ export function slotsWithStrays(topology: Topology, facts: SlotFacts): SlotSet {
     if ([...holders.keys()].some((id) => id !== owner.id)) strays.add(slot);
   }
   return strays;
+}
+
+/** The finding for slots of which other masters than the owner hold keys; none if `slots` is empty. */
+export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Severity): Finding[] {
+  if (slots.size === 0) return [];
+  const command = `trib fix ${seedsOf(topology)} --search-multiple-owners`;
+  const remedies: Remedy[] = [{ action: 'run', text: 'Move them to the owners', command }];
+  const message = `Keys of slots ${formatRanges(slots.ranges(), ',')} are on masters that do not own them, where clients cannot reach them.`;
+  const cure = describeRemedies(remedies);
+  return [{ kind: 'misplaced-keys', severity, message, nodes: [], slots: slots.ranges(), remedies, cure }];
 }

@@ -29,9 +29,13 @@ export interface NodeView {
   readonly keyCount: number;
   /** Counted only if its role does not tell which slots its keys belong to. */
   readonly keysBySlot?: ReadonlyMap<number, number>;
+  /** Why `keysBySlot` is missing although it is needed. */
+  readonly countFailure?: string;
   /** Present while it loads a data set. */
   readonly loadedPercent?: number | undefined;
   readonly uptimeSeconds?: number | undefined;
+  /** Seconds since each node that it flags as failing last answered, by ID; without those that never answered it. */
+  readonly failedSeconds?: ReadonlyMap<string, number> | undefined;
   /** For a replica: true if the link to its master is up. */
   readonly masterLinkUp: boolean | undefined;
   readonly replication: Replication;
@@ -50,8 +54,16 @@ export interface NodeView {
   readonly users?: Users | undefined;
   /** Its INFO, queried together with the settings. */
   readonly info?: InfoFields | undefined;
+  /** Present if a check has found that it holds writes. */
+  readonly pause?: Pause | undefined;
   /** Atomic slot migrations in progress, if they were queried and the server supports them. */
   readonly migrations?: readonly MeasuredMigration[] | undefined;
+}
+
+/** A CLIENT PAUSE. */
+export interface Pause {
+  /** Undefined if the server does not report it. */
+  readonly leftMs?: number;
 }
 
 /** Replication state of a node. */

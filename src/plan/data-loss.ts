@@ -1,7 +1,12 @@
-/** Finds the keys that a plan discards: those that a reachable node has, and no remaining node would have. Pure. */
-import { hasForeignData, keysIn, keysLost, keysOf, rootOf } from '../cluster/copies.ts';
+/**
+ * Finds the keys that a plan discards: those that a reachable node has and no remaining node would have, and the writes
+ * that an old copy may lack. Pure.
+ */
+
+import { hasAllWritesOf, hasForeignData, keysIn, keysLost, keysOf, rootOf } from '../cluster/copies.ts';
+import { writesMissed } from '../cluster/copy-age.ts';
 import { isGone, isUp } from '../cluster/node-state.ts';
-import { planRecovery, type Recovery, strandedKeys } from '../cluster/recovery.ts';
+import { planRecovery, type Recovery, strandedKeys, writesAtRisk } from '../cluster/recovery.ts';
 import { type ClusterNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan, Step } from './plan.ts';
@@ -10,8 +15,10 @@ export interface DataLoss {
   readonly step: Step;
   /** The node that has the keys. */
   readonly node: ClusterNode;
-  /** Undefined if the node runs but cannot be asked. */
+  /** Undefined if they cannot be counted. */
   readonly keys: number | undefined;
+  /** Present if the step replaces the node by a copy that may be old. `writes` names what that may lack. */
+  readonly oldCopy?: { readonly node: ClusterNode; readonly writes: string };
 }
 
 type Loss = Omit<DataLoss, 'step'>;
@@ -41,26 +48,34 @@ export function mayDiscardKeys({ operation, steps }: Plan): boolean {
 }
 
 /** One entry for each node that loses keys, with the first step that causes it. */
-export function findDataLoss({ steps }: Plan, topology: Topology): DataLoss[] {
+export function findDataLoss(plan: Plan, topology: Topology): DataLoss[] {
   const recovery = planRecovery(topology);
   const byNode = new Map<string, DataLoss>();
-  for (const step of steps.filter(isDiscarding))
-    for (const loss of lossesOf(step, steps, topology, recovery))
+  for (const step of plan.steps.filter(isDiscarding))
+    for (const loss of lossesOf(step, plan, topology, recovery))
       if (loss.keys !== 0 && !byNode.has(loss.node.id)) byNode.set(loss.node.id, { step, ...loss });
   return [...byNode.values()];
 }
 
 function lossesOf(
   step: DiscardingStep,
-  steps: readonly Step[],
+  { operation, steps }: Plan,
   topology: Topology,
   recovery: Recovery,
 ): Loss[] {
   switch (step.kind) {
     case 'failover':
       // A master hands over only to a replica that has all its writes.
-      return step.way === 'manual' ? [] : byPromotion(step.replica.id, topology, recovery);
+      if (step.way === 'manual') return [];
+      return [
+        ...byPromotion(step.replica.id, topology, recovery),
+        ...byAge(step.replica.id, operation, topology, recovery),
+      ];
     case 'adopt':
+      return [
+        ...byAssignment(step.node.id, SlotSet.fromRanges(step.slots), recovery),
+        ...byAge(step.node.id, operation, topology, recovery),
+      ];
     case 'take-slots':
     case 'assign-slots':
       return byAssignment(step.node.id, SlotSet.fromRanges(step.slots), recovery);
@@ -100,6 +115,25 @@ function byPromotion(id: string, topology: Topology, { outages }: Recovery): Los
       return { node, keys: isForeign || hasDiverged ? keysOf(node) : keysLost(heir, node) };
     });
   return greatest(losses);
+}
+
+/** Equal numbers of keys say nothing about their values, and the keys of an absent master cannot be counted. */
+function byAge(id: string, operation: Plan['operation'], topology: Topology, { outages }: Recovery): Loss[] {
+  const loss = (node: ClusterNode | undefined, copy: ClusterNode, writes: string | undefined): Loss[] =>
+    node === undefined || writes === undefined
+      ? []
+      : [{ node, keys: undefined, oldCopy: { node: copy, writes } }];
+  for (const outage of outages)
+    if ('heir' in outage.decision && outage.decision.heir.id === id)
+      return loss(outage.master, outage.decision.heir, writesAtRisk(topology, outage));
+  const heir = nodeById(topology, id);
+  const master = heir?.role === 'replica' ? rootOf(topology, heir) : undefined;
+  if (heir === undefined || master === undefined) return [];
+  const decision = outages.find((outage) => outage.master === master)?.decision;
+  // That is the purpose of --fix-with-unreachable-masters, and the repair names these slots.
+  if (operation === 'fix' && decision?.action === 'give-up') return [];
+  if (isUp(master) && (keysOf(master) === 0 || hasAllWritesOf(heir, master))) return [];
+  return loss(master, heir, writesMissed(topology, heir, master));
 }
 
 function greatest(losses: readonly Loss[]): Loss[] {

@@ -2,8 +2,10 @@
  * Models a group: Sentinels, the masters that they watch, and the replicas. An immutable snapshot of what each of them
  * reported. If Sentinels disagree about a master, the highest config epoch decides, as it does among them.
  */
+import type { Pause } from '../cluster/topology.ts';
 import { compareTexts } from '../core/compare-texts.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
 
 /** A Sentinel in the list of another one. */
 export interface ListedSentinel {
@@ -68,6 +70,7 @@ export interface ServerView {
   /** For a replica: its master as it reports it. */
   readonly master: Address | undefined;
   readonly linkUp: boolean | undefined;
+  /** -1 if it has had no link since it started. */
   readonly linkDownSeconds: number | undefined;
   /** True while a replica receives a full synchronization. */
   readonly syncing: boolean;
@@ -83,6 +86,10 @@ export interface ServerView {
   readonly brand: 'redis' | 'valkey';
   /** Undefined if CONFIG is denied. Passwords are replaced by numbers. */
   readonly settings: ReadonlyMap<string, string> | undefined;
+  /** The INFO of a master, in a check. */
+  readonly info?: InfoFields | undefined;
+  /** Present if a check has found that it holds writes. */
+  readonly pause?: Pause | undefined;
 }
 
 export interface Server {

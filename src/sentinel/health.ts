@@ -27,6 +27,8 @@ export type GroupFindingKind =
   | 'majority-at-risk'
   | 'master-without-replica'
   | 'no-candidate'
+  | 'unknown-age'
+  | 'refuses-writes'
   | 'stale-replica'
   | 'other-master'
   | 'replica-without-link'

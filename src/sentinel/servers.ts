@@ -1,7 +1,10 @@
 /** Finds problems of a watched master and its replicas: failures, wrong roles, and replicas that cannot take over. Pure. */
+import { writeObstaclesOf } from '../cluster/refused-writes.ts';
+import { describeRemedy } from '../cluster/remedy.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,
+  lastSeen,
   latestView,
   type MasterView,
   nameOf,
@@ -21,6 +24,8 @@ const validDownAfters = 10;
 export function findServerProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [
     ...masterProblems(group, watched),
+    ...oldCopies(watched),
+    ...refusedWrites(group, watched),
     ...candidateProblems(group, watched),
     ...watched.replicas.flatMap((replica) => replicaProblems(group, watched, replica)),
   ];
@@ -78,7 +83,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
     const canReplace =
       watchers.length >= majorityOf(votersOf(watchers)) && candidatesIn(group, watched).length > 0;
     const cure = canReplace
-      ? `The Sentinels replace it: ${wait}.`
+      ? `The Sentinels replace it: ${wait}.${candidatesIn(group, watched).some(isOfUnknownAge) ? ' Copy its files before you start it again: they may choose a replica with older data, which it then copies.' : ''}`
       : 'The Sentinels cannot replace it; the other problems give the reason. Start it again only with its data: a master that returns empty empties its replicas.';
     return [
       ...notes,
@@ -96,6 +101,33 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const message = `${own} answers, but is down according to ${by}.`;
   const cure = `Open its port to these Sentinels. If it requires a password, they need it: \`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD\`.`;
   return [...notes, found('reported-down', 'error', watched, message, [master], cure)];
+}
+
+/** True for a replica that has only what it loaded from its disk. */
+function isOfUnknownAge({ view }: Server): boolean {
+  return view?.linkUp === false && view.linkDownSeconds === -1;
+}
+
+/** Unlike the nodes of a cluster, Sentinels promote such a replica. */
+function oldCopies(watched: WatchedMaster): GroupFinding[] {
+  const { master, replicas } = watched;
+  if (master.view !== undefined) return [];
+  return replicas.filter(isOfUnknownAge).map((replica) => {
+    const message = `Replica ${nameOf(replica)} has not been connected to its master since it started, so its data may be of any age. Its promotion discards every write of ${nameOf(master)} that is not in the file that it has loaded.`;
+    const cure = `Start ${nameOf(master)} with its data before a replica is promoted, or copy its files before you start it.`;
+    return found('unknown-age', 'warning', watched, message, [replica], cure);
+  });
+}
+
+function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {
+  const { name, master } = watched;
+  return writeObstaclesOf(master, formatAddress(group.seed)).map(
+    ({ severity, predicate, remedy, inGroup }) => {
+      const message = `Master ${name} (${nameOf(master)}) ${predicate}.`;
+      const cure = describeRemedy(inGroup ?? remedy);
+      return found('refuses-writes', severity, watched, message, [master], cure);
+    },
+  );
 }
 
 /** Replicas that the Sentinels could promote now. */
@@ -139,9 +171,11 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const severity = master.view === undefined ? 'error' : 'warning';
   const message = `No replica of ${name} can be promoted. ${reasons.join('; ')}.`;
   const isByPriority = replicas.every(({ view }) => view?.priority === 0);
-  const cure = isByPriority
-    ? `Allow one: \`redis-cli -h ${replicas[0]?.address.host} -p ${replicas[0]?.address.port} config set replica-priority 100\`.`
-    : undefined;
+  const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
+  const cure =
+    isByPriority && chosen !== undefined
+      ? `Allow one: \`redis-cli -h ${chosen.address.host} -p ${chosen.address.port} config set replica-priority 100\`.`
+      : undefined;
   return [found('no-candidate', severity, watched, message, replicas, cure)];
 }
 
@@ -154,6 +188,9 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const isSuspected = watchersOf(group, name).some((watcher) =>
       watcher.view.replicas.some((one) => sameAddress(one.address, replica.address) && isMissed(one)),
     );
+    // A failover makes the Sentinels forget the last INFO of each server.
+    const hasMissedFailover =
+      watched.configEpoch > 0 && lastSeen(group.sentinels, replica.address) === undefined;
     return isSuspected
       ? [
           found(
@@ -162,7 +199,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
             watched,
             `${own} of ${name} does not answer (${reasonOf(replica)}).`,
             [replica],
-            `Start it again. ${resetRemedy(group, name)}`,
+            `${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`,
           ),
         ]
       : [

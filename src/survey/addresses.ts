@@ -2,6 +2,7 @@
  * Finds out what an address leads to: a node that announces it, one node by a detour such as a forwarded port, or
  * several nodes.
  */
+
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { ReplyError, refusal } from '../client/command.ts';
@@ -13,6 +14,7 @@ import { announcedBy, lineIn, type NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
+import { ifFailed } from './if-failed.ts';
 
 /** A balancer that picks one of three nodes at random stays unnoticed once in 729 times. The proof then still holds. */
 const trials = 6;
@@ -73,7 +75,7 @@ async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView)
   const own = new ClientPool({ ...pool.options, patienceMs: 0, connectTimeoutMs }, pool.clock);
   const answers = Array.from({ length: trials }, async (_, trial) => {
     const client = own.whoeverIsAt({ ...address, host: hosts[trial % hosts.length] ?? '' }).lane(trial + 1);
-    const reply = await client.call(['INFO', 'server'], { timeoutMs: trialTimeoutMs }).catch(() => '');
+    const reply = await client.call(['INFO', 'server'], { timeoutMs: trialTimeoutMs }).catch(ifFailed(''));
     return parseInfo(String(reply)).get('run_id') ?? runId;
   });
   return (await Promise.all(answers).finally(() => own.close())).some((other) => other !== runId);

@@ -3,6 +3,7 @@ import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '.
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { isFailing } from '../cluster/merge.ts';
 import type { NodeView, Replication } from '../cluster/topology.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -20,7 +21,7 @@ import {
 import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
-import { loadedPercentIn, NodeRefuses, notClustered, refusalIn } from './outage.ts';
+import { failedSecondsIn, loadedPercentIn, NodeRefuses, notClustered, refusalIn } from './outage.ts';
 import { settingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 
 export interface AskOptions {
@@ -128,6 +129,7 @@ async function askView(
     keyCount: infoKeyCount(info),
     loadedPercent: loadedPercentIn(info),
     uptimeSeconds: infoNumber(info, 'uptime_in_seconds'),
+    ...(lines.some(isFailing) && { failedSeconds: failedSecondsIn(nodes, info) }),
     masterLinkUp: linkStatus === undefined ? undefined : linkStatus === 'up',
     replication: replicationIn(info),
     version: versionText(info),
@@ -162,7 +164,7 @@ function replicationIn(info: InfoFields): Replication {
 }
 
 /** For a link that was never up, servers before 6.2 count from 1970. */
-function linkDownSeconds(info: InfoFields): number | undefined {
+export function linkDownSeconds(info: InfoFields): number | undefined {
   const seconds = infoNumber(info, 'master_link_down_since_seconds');
   return seconds !== undefined && seconds > 1e9 ? -1 : seconds;
 }

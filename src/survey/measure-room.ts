@@ -1,10 +1,12 @@
 /** Queries how much data the masters can take under their maxmemory, for planners. Only reads. */
+
 import type { ClientPool } from '../client/pool.ts';
 import { type Memory, memoryOf } from '../cluster/memory.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Room } from '../plan/room.ts';
 import { parseInfo } from '../protocol/text/info.ts';
+import { ifFailed } from './if-failed.ts';
 import { measureSlots } from './measure-slots.ts';
 
 /** By ID of the master. Throws a TribError. */
@@ -30,6 +32,6 @@ export async function measureRoom(
   if (!isTight) return undefined;
   const source = { ...topology, nodes: topology.nodes.filter(({ id }) => id === sourceId) };
   // Without MEMORY USAGE the slots are shared out by number, and the preflight judges the result.
-  const loads = await measureSlots(pool, source, 'memory').catch(() => undefined);
+  const loads = await measureSlots(pool, source, 'memory').catch(ifFailed(undefined));
   return loads && { memory, loads };
 }

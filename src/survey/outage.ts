@@ -1,12 +1,15 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
+
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
-import type { ClusterNode, Refusal, Silence, Topology } from '../cluster/topology.ts';
+import { stateOf } from '../cluster/node-state.ts';
+import { type ClusterNode, lineIn, type Refusal, type Silence, type Topology } from '../cluster/topology.ts';
 import { messageOf, TribError, type TribErrorOptions } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import type { InfoFields } from '../protocol/text/info.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
+import { parseNodes } from '../protocol/text/nodes.ts';
 import {
   isBusy,
   isLoading,
@@ -14,6 +17,8 @@ import {
   isUnavailable,
   sentinelHostsIn,
 } from '../protocol/text/server-replies.ts';
+import { fetchNodes } from './cluster-nodes.ts';
+import { ifFailed } from './if-failed.ts';
 import { countKeys } from './slot-keys.ts';
 
 /** A node runs, but does not tell its view. */
@@ -54,9 +59,24 @@ export function loadedPercentIn(info: InfoFields): number | undefined {
   return info.get('loading') === '1' ? Number.parseFloat(info.get('loading_loaded_perc') ?? '0') : undefined;
 }
 
+/**
+ * Parses the lines of failing nodes again, because the views of a survey share their lines and thus their ping times. A
+ * server that starts sets the time of every last answer to that of its start.
+ */
+export function failedSecondsIn(nodes: Buffer, info: InfoFields): Map<string, number> {
+  const nowMs = (infoNumber(info, 'server_time_usec') ?? Number.NaN) / 1000;
+  const sinceStart = (infoNumber(info, 'uptime_in_seconds') ?? 0) - 1;
+  const texts = String(nodes).split('\n');
+  return new Map(
+    parseNodes(texts.filter((text) => text.includes(',fail')).join('\n'))
+      .map(({ id, pongReceivedMs }) => [id, (nowMs - pongReceivedMs) / 1000] as const)
+      .filter(([, seconds]) => seconds < sinceStart),
+  );
+}
+
 /** The error for a server without cluster mode. Sentinels show among the clients of the servers that they watch. */
 export async function notClustered(client: NodeClient): Promise<NodeRefuses> {
-  const clients = await client.call(['CLIENT', 'LIST']).catch(() => '');
+  const clients = await client.call(['CLIENT', 'LIST']).catch(ifFailed(''));
   const hosts = sentinelHostsIn(String(clients));
   return new NodeRefuses(
     'not-clustered',
@@ -68,6 +88,26 @@ export async function notClustered(client: NodeClient): Promise<NodeRefuses> {
           : `Sentinels on ${hosts.join(', ')} watch it. Give trib one of them, usually on port 26379: trib check ${hosts[0]}:PORT`,
     },
   );
+}
+
+/** A peer's attempt to reconnect to a dead node looks like a link, so a link to a silent node counts only if it lasts. */
+export async function withLastingLinks(pool: ClientPool, topology: Topology): Promise<Topology> {
+  const silent = topology.nodes.filter((node) => stateOf(topology, node) === 'unreachable-from-here');
+  if (silent.length === 0) return topology;
+  const confirm = async (node: ClusterNode): Promise<ClusterNode> => {
+    const { view } = node;
+    if (view === undefined) return node;
+    const linked = silent.filter(({ id }) => lineIn(view, id)?.linkState === 'connected').map(({ id }) => id);
+    if (linked.length === 0) return node;
+    const later = await fetchNodes(pool.at(node)).catch(ifFailed([]));
+    const lost = later.filter(({ id, linkState }) => linked.includes(id) && linkState !== 'connected');
+    if (lost.length === 0) return node;
+    const lines = view.lines.map((line) =>
+      lost.some(({ id }) => id === line.id) ? { ...line, linkState: 'disconnected' as const } : line,
+    );
+    return { ...node, view: { ...view, lines, kind: undefined } };
+  };
+  return { ...topology, nodes: await Promise.all(topology.nodes.map(confirm)) };
 }
 
 /** Adds `keysBySlot` to the nodes that hold keys outside any shard. */
@@ -82,9 +122,9 @@ export async function withKeysBySlot(pool: ClientPool, topology: Topology): Prom
       const keysBySlot = new Map([...counts.entries()].filter(([, keys]) => keys > 0));
       return { ...node, view: { ...node.view, keysBySlot } };
     } catch (error) {
+      if (!(error instanceof TribError) || error.code === 'auth') throw error;
       // It has begun to load or has failed since it answered.
-      if (error instanceof TribError && error.code !== 'auth') return node;
-      throw error;
+      return { ...node, view: { ...node.view, countFailure: error.message } };
     }
   };
   return {

@@ -32,6 +32,8 @@ import {
   serversOf,
 } from '../sentinel/group.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
+import { linkDownSeconds } from './ask-node.ts';
+import { ifFailed } from './if-failed.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
@@ -127,7 +129,7 @@ export async function refuseOtherGroups(
     );
   };
   const others = seeds.filter((seed) => !group.sentinels.some(({ address }) => sameAddress(address, seed)));
-  const answers = await Promise.all(others.map((seed) => belongs(seed).catch(() => true)));
+  const answers = await Promise.all(others.map((seed) => belongs(seed).catch(ifFailed(true))));
   const stranger = others[answers.indexOf(false)];
   if (stranger !== undefined) throw notTogether(group.seed, stranger);
 }
@@ -362,7 +364,7 @@ async function askView(
     role: isMaster ? 'master' : 'replica',
     master: isMaster || port === undefined ? undefined : { host: info.get('master_host') ?? '', port },
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',
-    linkDownSeconds: infoNumber(info, 'master_link_down_since_seconds'),
+    linkDownSeconds: linkDownSeconds(info),
     syncing: info.get('master_sync_in_progress') === '1',
     loading: ping instanceof ReplyError && isLoading(ping.message),
     offset: infoNumber(info, isMaster ? 'master_repl_offset' : 'slave_repl_offset'),

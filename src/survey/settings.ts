@@ -1,14 +1,16 @@
 /**
- * Queries the settings that should be the same on all nodes, and those that decide whether a node accepts writes.
+ * Queries the settings that should be the same on all nodes, and those that decide whether a node accepts writes or
+ * starts an election.
  * Passwords are replaced by numbers, which suffice to compare them.
  */
 
 import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import { parseUsers, type Users } from '../cluster/acl-users.ts';
 import { comparedSettings, secretSettings } from '../cluster/drift.ts';
+import { failoverSettings } from '../cluster/eligibility.ts';
 import { writeSettings } from '../cluster/refused-writes.ts';
 
-const names = [...comparedSettings, ...writeSettings, ...secretSettings];
+const names = [...comparedSettings, ...writeSettings, ...failoverSettings, ...secretSettings];
 /** All passwords seen; the index is the number. */
 const secrets: Buffer[] = [];
 

@@ -43,7 +43,8 @@ async function countOn(
 ): Promise<ReadonlyMap<number, number>> {
   const found = new Map<number, number>();
   const total = node.view?.keyCount ?? 0;
-  if (total === 0) return found;
+  // Keys may have arrived since the survey.
+  if (total === 0 && doubtful.size === 0) return found;
   const first = doubtful.copy();
   if (search) for (const slot of SlotSet.fromRanges(node.slots)) first.add(slot);
   const counted = await countSlots(pool, node, [...first], found);

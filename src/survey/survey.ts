@@ -16,8 +16,9 @@ import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
 import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
+import { ifFailed } from './if-failed.ts';
 import { askMigrations } from './migrations.ts';
-import { NodeRefuses, silenceOf, withKeysBySlot } from './outage.ts';
+import { NodeRefuses, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
 
 export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'onlyMembers'> {
   /** Also query atomic slot migrations, if the seed's version supports them. */
@@ -59,7 +60,7 @@ export async function survey(
   // The seed's version is known only now, so query its migrations while the others answer.
   const ofSeed = isFirstShared
     ? undefined
-    : askMigrations(pool.at(first), migrationsOf).catch(() => undefined);
+    : askMigrations(pool.at(first), migrationsOf).catch(ifFailed(undefined));
   const found = new Discovery(first, seeds, { isFirstShared, detours: pool.directory.detours });
   const views = isFirstShared ? [] : [first];
   // Nodes that only others know are found in a further round.
@@ -73,7 +74,7 @@ export async function survey(
   if (start === undefined) throw new OnlyBalancer(first);
   const topology = found.topology(isFirstShared ? start : { ...start, migrations: await ofSeed });
   noteCluster(pool, topology, seeds);
-  return withKeysBySlot(pool, topology);
+  return withKeysBySlot(pool, await withLastingLinks(pool, topology));
 }
 
 /** Surveys the cluster after a change during which nodes may have failed. Throws a TribError if none answers. */

@@ -28,6 +28,11 @@ export class Scene {
   readonly isSimulated: boolean;
   /** What a killed node has when the operator tries to start it. */
   readonly fates = new Map<TestNode, 'data' | 'no data' | 'no host'>();
+  /** The keys that a killed node had. */
+  readonly files = new Map<TestNode, readonly string[]>();
+  /** Keys written during a partition. No node can tell that a master had them when it failed. */
+  readonly writtenApart = new Set<string>();
+  isPartitioned = false;
   readonly loading = new Set<TestNode>();
   /** Fails during the first repair. */
   failingCommand: string | undefined;
@@ -46,10 +51,12 @@ export class Scene {
     const replicas = [0, 1, 1, 1, 2][random.below(5)] ?? 1;
     // Newer versions ban a forgotten node everywhere for 60 s, which is costly to simulate.
     const version = random.below(5) > 0 && ({ version: 'redis-7.0' } as const);
+    // With 0, the cluster elects a replica of any age by itself.
+    const config = { 'cluster-replica-validity-factor': random.below(4) === 0 ? '0' : '10' };
     const cluster = await startCluster(
       program === undefined
-        ? { replicas, clock: 'manual', ...version }
-        : { replicas, engine: program, config: { ...serverConfig, ...reloadConfig(program) } },
+        ? { replicas, clock: 'manual', config, ...version }
+        : { replicas, engine: program, config: { ...config, ...serverConfig, ...reloadConfig(program) } },
     );
     return new Scene(cluster, random, program === undefined);
   }
@@ -72,6 +79,7 @@ export class Scene {
   async write(): Promise<void> {
     const keys = Array.from({ length: 24 }, (_, tag) => `{${tag}}${this.#writes}`);
     this.#writes++;
+    if (this.isPartitioned) for (const key of keys) this.writtenApart.add(key);
     const masters = this.cluster.masters.filter((node) => !this.loading.has(node));
     const writes = masters.flatMap((node) =>
       claimedBy(node, keys).map((key) => node.call('SET', key, valueFor(key))),
@@ -80,8 +88,9 @@ export class Scene {
     await this.pass(100);
   }
 
-  /** Nothing for a server that is loading. */
+  /** Those in its files for a node that is down. Nothing for a server that is loading. */
   async keysOn(node: TestNode): Promise<string[]> {
+    if (!node.isRunning) return this.fates.get(node) === 'data' ? [...(this.files.get(node) ?? [])] : [];
     return (await node.call('KEYS', '*').catch(() => [])) as string[];
   }
 
@@ -133,6 +142,10 @@ async function kill(scene: Scene, nodes: readonly TestNode[]): Promise<string | 
   if (victims.length >= scene.running.length) return undefined;
   for (const node of victims) {
     scene.fates.set(node, scene.pick(['data', 'no data', 'no host'] as const));
+    scene.files.set(
+      node,
+      (await scene.keysOn(node)).filter((key) => !scene.writtenApart.has(key)),
+    );
     await node.kill();
   }
   return victims.map((node) => `(${node.port}: ${scene.fates.get(node)})`).join(' ');
@@ -141,6 +154,15 @@ async function kill(scene: Scene, nodes: readonly TestNode[]): Promise<string | 
 const faults: Record<string, Fault> = {
   kill: (scene, node) => kill(scene, [node]),
   'lose a zone': (scene) => kill(scene, scene.cluster.masters.slice(scene.pick([0, 1]))),
+  async 'return with an old file'(scene, master) {
+    const replica = scene.pick(scene.cluster.replicasOf(master).filter(({ isRunning }) => isRunning));
+    if (scene.running.length < 3) return undefined;
+    await replica.kill();
+    await scene.write();
+    const fate = await kill(scene, [master]);
+    await replica.restart();
+    return `${fate}, replica ${replica.port}`;
+  },
   async restart(scene, node) {
     const data = scene.pick([true, false]);
     await node.restart({ data });
@@ -196,6 +218,7 @@ const simulatedFaults: Record<string, Fault> = {
   async partition(scene, node) {
     const side = [node, ...scene.pick([[], [scene.pick(scene.running)]])];
     scene.cluster.partition(...side);
+    scene.isPartitioned = true;
     await scene.write();
     // No node can tell a partition before its node timeout.
     await scene.pass(2000);

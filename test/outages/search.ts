@@ -1,6 +1,7 @@
 /** Causes one to three faults, then does what `trib check` says until the cluster is healthy, and counts the keys. */
 import { seededRandom } from '../../src/core/random.ts';
 import type { Finding, Remedy } from '../../src/index.ts';
+import type { TestNode } from '../../src/testing/index.ts';
 import { type Advisor, libraryAdvisor, programAdvisor } from './advisor.ts';
 import { injectedError, Scene } from './scene.ts';
 
@@ -50,6 +51,8 @@ class Operator {
   readonly #violations: string[] = [];
   readonly #saved = new Set<string>();
   readonly #failed = new Set<string>();
+  /** IDs of the nodes in the last findings. */
+  #listed = new Set<string>();
   #seeds: string;
   #commands = 0;
 
@@ -61,7 +64,7 @@ class Operator {
 
   async repair(): Promise<Outcome> {
     const scene = this.#scene;
-    const held = new Set((await Promise.all(scene.running.map((node) => scene.keysOn(node)))).flat());
+    const held = new Set((await Promise.all(scene.cluster.nodes.map((node) => scene.keysOn(node)))).flat());
     const rounds = await this.#untilHealthy();
     let missing = await this.#unserved([...held]);
     // The last step of the runbook. If both ends of a move have failed, no node reports its slot.
@@ -96,7 +99,7 @@ class Operator {
       const findings = await this.#check();
       const problems = findings.filter(
         ({ kind, severity }) =>
-          severity === 'error' || ['not-serving', 'replica-without-master'].includes(kind),
+          severity === 'error' || ['not-serving', 'replica-without-master', 'misplaced-keys'].includes(kind),
       );
       const warnings = findings.filter((finding) => !problems.includes(finding));
       await this.#follow(
@@ -134,6 +137,7 @@ class Operator {
       await scene.pass(1000);
       return this.#check();
     }
+    this.#listed = new Set(findings.flatMap(({ nodes }) => nodes));
     scene.log.push(`check ${this.#seeds === all ? 'all' : this.#seeds}`);
     for (const { kind, causedBy, message, cure = '' } of findings)
       if (causedBy === undefined && kind !== 'master-without-replica')
@@ -145,11 +149,14 @@ class Operator {
   async #follow(remedies: readonly Remedy[]): Promise<boolean> {
     const ran = new Set<string>();
     let [wasAsked, isDone, hasStarted] = [false, false, false];
+    const canStart = remedies.some(
+      ({ action, text }) => action === 'start' && this.#named(text).some((node) => this.#hasFiles(node)),
+    );
     for (const remedy of remedies) {
       const { action, command, alternative, discards } = remedy;
       if ((alternative && isDone) || (command !== undefined && ran.has(command))) continue;
       // The data is not gone for good while a node is starting.
-      if (discards !== undefined && hasStarted) continue;
+      if (discards !== undefined && (hasStarted || canStart)) continue;
       if (command !== undefined) ran.add(command);
       if (
         command?.startsWith('trib ') &&
@@ -163,6 +170,8 @@ class Operator {
       } else {
         isDone = await this.#act(remedy);
         hasStarted ||= isDone && action === 'start';
+        // The rest of the advice was given without that node.
+        if (isDone && action === 'list') return true;
         wasAsked ||= isDone && (action !== 'wait' || remedy.nodes !== undefined);
       }
     }
@@ -182,12 +191,20 @@ class Operator {
     return error === undefined;
   }
 
+  #named(text: string): TestNode[] {
+    return [...text.matchAll(/127\.0\.0\.1:\d+/g)].flatMap(([name]) =>
+      this.#scene.cluster.nodes.filter(({ address }) => address === name),
+    );
+  }
+
+  #hasFiles(node: TestNode): boolean {
+    return !node.isRunning && this.#scene.fates.get(node) === 'data';
+  }
+
   /** Returns false if it is not possible. */
   async #act({ action, text, nodes: ids }: Remedy): Promise<boolean> {
     const scene = this.#scene;
-    const named = [...text.matchAll(/127\.0\.0\.1:\d+/g)].flatMap(([name]) =>
-      scene.cluster.nodes.filter(({ address }) => address === name),
-    );
+    const named = this.#named(text);
     switch (action) {
       case 'start': {
         const node = ['data', 'no data'].flatMap((fate) =>
@@ -196,6 +213,13 @@ class Operator {
         if (node === undefined) return false;
         if (!node.isRunning) await node.restart({ data: scene.fates.get(node) === 'data' });
         scene.log.push(`started ${node.address}`);
+        return true;
+      }
+      case 'list': {
+        const node = scene.cluster.nodes.find((one) => this.#hasFiles(one) && !this.#listed.has(one.id));
+        if (node === undefined || !text.includes('start it')) return false;
+        await node.restart();
+        scene.log.push(`started ${node.address}, which no node lists`);
         return true;
       }
       case 'save':

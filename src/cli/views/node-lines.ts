@@ -2,6 +2,7 @@
  * Lines that describe a node, word for word those of redis-trib and redis-cli, which scripts parse.
  * Source: redis-cli.c clusterManagerNodeInfo, clusterManagerShowClusterInfo.
  */
+import { keysOf, totalKeys } from '../../cluster/copies.ts';
 import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRange, type SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -27,8 +28,7 @@ export function nodeLines(node: ClusterNode, topology: Topology, indent = ''): s
 /** Keys, slots and replicas of each master, and the total. */
 export function clusterInfoLines(topology: Topology, paint: Paint): string[] {
   const masters = inOrder(topology).filter(({ role, view }) => role === 'master' && view !== undefined);
-  const keysOf = (node: ClusterNode): number => node.view?.keyCount ?? 0;
-  const keys = masters.reduce((sum, node) => sum + keysOf(node), 0);
+  const keys = totalKeys(topology);
   return [
     ...masters.map((node) => {
       const replicas = replicasOf(topology, node.id).length;

@@ -1,4 +1,5 @@
 /** Refuses plans that discard the best copy of some keys, unless the operator allows it. Pure. */
+import { describeAge } from '../../cluster/copy-age.ts';
 import { describeState } from '../../cluster/node-state.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
@@ -22,7 +23,9 @@ export const bestCopyRule: Rule = {
   },
 };
 
-function describeLoss({ step, node, keys }: DataLoss, topology: Topology): string {
+function describeLoss({ step, node, keys, oldCopy }: DataLoss, topology: Topology): string {
+  if (oldCopy !== undefined)
+    return `The plan discards ${oldCopy.writes}: it would ${describeStep(step)}. ${nameOfNode(oldCopy.node)} ${describeAge(oldCopy.node)}.`;
   const what =
     keys === undefined
       ? `the keys of ${nameOfNode(node)}, which ${describeState(topology, node)}`

@@ -5,6 +5,7 @@ import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { Tools } from '../../runtime/options.ts';
 import { findGroupProblems, hasGroupErrors, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
+import { withWriteStates } from '../../survey/write-states.ts';
 
 /** Sentinels exchange their state every two seconds. */
 const settlesWithinMs = 5000;
@@ -17,7 +18,7 @@ export async function* checkGroup(
 ): AsyncGenerator<TribEvent, void> {
   const startMs = clock.monotonicMs();
   for (let isFirst = true; ; isFirst = false) {
-    const group = await surveyGroup(pool, seeds);
+    const group = await withWriteStates(pool, await surveyGroup(pool, seeds));
     const findings = findGroupProblems(group);
     const passing = findings.filter(mayPass);
     const tookMs = clock.monotonicMs() - startMs;

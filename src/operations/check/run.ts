@@ -1,9 +1,9 @@
 /** Surveys a cluster, or a group of Sentinels, and reports its problems. Changes nothing. */
-import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import { type Finding, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
-import { slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
+import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Topology } from '../../cluster/topology.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
@@ -12,6 +12,7 @@ import type { SeededOptions, Tools } from '../../runtime/options.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
+import { confirmedFindings } from './run-findings.ts';
 import { checkGroup } from './run-group.ts';
 
 export type LookOptions = SeededOptions;
@@ -43,21 +44,18 @@ export async function* checkTopology(
   options: CheckOptions,
   startMs: number,
 ): AsyncGenerator<TribEvent, void> {
-  const found = findProblems(topology);
-  // While slots move, nodes that are queried a moment apart seem to disagree.
-  const findings = found.some((finding) => mayPass(finding) && !isAboutSilent(finding, topology))
-    ? confirmed(found, findProblems(await survey(pool, options.seeds, { reportDenied: true })))
-    : found;
+  const found = await confirmedFindings({ pool, clock }, topology, options.seeds);
+  const searched = options.searchOwners ?? false;
+  // Every slot in doubt causes an error among the findings.
+  const doubtful = hasErrors(found) || searched ? slotsInDoubt(topology) : new SlotSet();
+  const searchedFacts = searched ? await askSlotFacts(pool, topology, true) : undefined;
+  const findings = searchedFacts === undefined ? found : withStrays(found, topology, searchedFacts);
   yield { type: 'checked', topology, findings };
   const moves = await movingSlots({ pool, clock }, topology);
   if (moves.length > 0) yield { type: 'slots-moving', moves };
-  const searched = options.searchOwners ?? false;
-  // Every slot in doubt causes an error among the findings.
-  const doubtful = hasErrors(findings) || searched ? slotsInDoubt(topology) : new SlotSet();
   if (doubtful.size > 0 || searched) {
-    const facts = await askSlotFacts(pool, topology, searched);
-    const strays = slotsWithStrays(topology, facts);
-    for (const slot of strays) doubtful.add(slot);
+    const facts = searchedFacts ?? (await askSlotFacts(pool, topology, false));
+    for (const slot of slotsWithStrays(topology, facts)) doubtful.add(slot);
     const slots = reportSlots(topology, facts, doubtful);
     yield { type: 'slots-examined', searched, slots };
   }
@@ -66,37 +64,13 @@ export async function* checkTopology(
   yield finishedWithoutMoves('check', ok, clock.monotonicMs() - startMs);
 }
 
-function mayPass({ kind }: Finding): boolean {
-  return (
-    kind === 'uncovered-slots' ||
-    kind === 'multiple-owners' ||
-    kind === 'disagreement' ||
-    kind === 'stranded-keys'
-  );
-}
-
-/** True for a finding about a node that did not answer: asking again would take as long, and not change it. */
-function isAboutSilent({ nodes }: Finding, topology: Topology): boolean {
-  return nodes.some((id) => nodeById(topology, id)?.silence !== undefined);
-}
-
-/** Drops findings about slots that the second survey does not confirm. */
-function confirmed(found: readonly Finding[], later: readonly Finding[]): Finding[] {
-  const lasting = found.filter((finding) => {
-    if (!mayPass(finding)) return true;
-    const slots = SlotSet.fromRanges(finding.slots);
-    const again = later.filter(({ kind }) => kind === finding.kind).flatMap((other) => other.slots);
-    return [...SlotSet.fromRanges(again)].some((slot) => slots.has(slot));
-  });
-  // If the cause of a symptom has passed, the second survey tells what is left of it.
-  return lasting.flatMap((finding) =>
-    finding.causedBy === undefined || lasting.some(({ kind }) => kind === finding.causedBy)
-      ? finding
-      : later
-          .filter(({ kind }) => kind === finding.kind)
-          .slice(0, 1)
-          .map(({ causedBy: _, ...left }) => left),
-  );
+/** A plain `trib fix` finds the keys of slots that are in doubt. */
+function withStrays(found: readonly Finding[], topology: Topology, facts: SlotFacts): Finding[] {
+  const doubtful = slotsInDoubt(topology);
+  const strays = new SlotSet([...slotsWithStrays(topology, facts)].filter((slot) => !doubtful.has(slot)));
+  const others = found.filter(({ kind }) => kind !== 'misplaced-keys');
+  const errors = others.filter(({ severity }) => severity === 'error');
+  return [...errors, ...misplacedKeys(topology, strays, 'error'), ...others.slice(errors.length)];
 }
 
 /** Surveys a cluster, or a group of Sentinels, without checking it. */

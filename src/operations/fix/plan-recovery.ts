@@ -23,7 +23,7 @@ export function refuseRecovery(topology: Topology, recovery: Recovery, withUnrea
 function whyNotRecover(topology: Topology, recovery: Recovery, withUnreachable: boolean): string | undefined {
   const { outages, isPartitioned } = recovery;
   const running = outages.flatMap(({ decision }) => (decision.action === 'wait' ? [decision.node] : []));
-  const refusing = running.find(({ refusal }) => refusal !== undefined);
+  const refusing = running.find(({ refusal, view }) => (refusal ?? view?.countFailure) !== undefined);
   if (refusing !== undefined)
     return `${nameOfNode(refusing)} ${describeState(topology, refusing)}. A repair without it could lose its keys.`;
   const silent = outages.flatMap((outage) =>

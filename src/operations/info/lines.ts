@@ -1,6 +1,8 @@
 /** Output of `trib info`. */
+
 import { topologyData } from '../../cli/views/data.ts';
 import { clusterInfoLines } from '../../cli/views/node-lines.ts';
+import { totalKeys } from '../../cluster/copies.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { mastersOf } from '../../cluster/topology.ts';
 import { lines, type Report } from '../check/look.ts';
@@ -16,6 +18,5 @@ export const report: Report = {
 
 function infoData(topology: Topology): unknown {
   const masters = topologyData({ ...topology, nodes: mastersOf(topology) });
-  const keys = mastersOf(topology).reduce((sum, { view }) => sum + (view?.keyCount ?? 0), 0);
-  return { keys, masters };
+  return { keys: totalKeys(topology), masters };
 }

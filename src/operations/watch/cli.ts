@@ -39,16 +39,17 @@ export async function runWatch(
     end.abort();
   };
   for (const name of Object.keys(signals)) process.on(name, onSignal);
+  const canDraw = session.isTerminal && process.env['TERM'] !== 'dumb';
+  const isOnce = flags.once || (session.mode === 'human' && !canDraw);
   const states = watch({
     seeds,
     credentials: session.credentials,
     tls: session.tls,
     client: session.client,
     signal: end.signal,
+    checksFirst: isOnce,
     intervalMs: flags.interval * 1000,
   });
-  const canDraw = session.isTerminal && process.env['TERM'] !== 'dumb';
-  const isOnce = flags.once || (session.mode === 'human' && !canDraw);
   try {
     if (session.mode !== 'human') await writeLines(states, session, isOnce, end);
     else if (isOnce) await writeOnce(states, session);

@@ -1,5 +1,6 @@
 /** Result of a check on a terminal: problems first, then a summary of the cluster. */
 
+import { totalKeys } from '../../../cluster/copies.ts';
 import type { Finding } from '../../../cluster/health.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/impact.ts';
 import { mastersOf, type Topology } from '../../../cluster/topology.ts';
@@ -63,11 +64,10 @@ export function summary(topology: Topology): string {
   const masters = mastersOf(topology);
   const replicas = topology.nodes.length - masters.length;
   const slots = countServedSlots(topology);
-  const keys = masters.reduce((sum, { view }) => sum + (view?.keyCount ?? 0), 0);
   return [
     counted(masters.length, 'master'),
     ...(replicas === 0 ? [] : [counted(replicas, 'replica')]),
     slots === SLOT_COUNT ? 'all slots served' : `${slots} of ${SLOT_COUNT} slots served`,
-    counted(keys, 'key'),
+    counted(totalKeys(topology), 'key'),
   ].join(', ');
 }

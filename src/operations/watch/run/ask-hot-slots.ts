@@ -2,10 +2,12 @@
  * Finds the slots with the highest load. Reading the counters of all slots takes a master about 2 ms, so this happens
  * every five minutes; in between, only the hottest slots are read.
  */
+
 import type { ClientPool } from '../../../client/pool.ts';
 import { type ClusterNode, slotHolders, slotOwners, type Topology } from '../../../cluster/topology.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { SlotCounters } from '../../../protocol/text/slot-stats.ts';
+import { ifFailed } from '../../../survey/if-failed.ts';
 import { growth, readCounters } from '../../../survey/slot-load.ts';
 import type { HotSlot } from './sample.ts';
 
@@ -72,7 +74,7 @@ export class HotSlotReader {
   async #read(node: ClusterNode, ranges: ClusterNode['slots']): Promise<HotSlot[]> {
     const { view } = node;
     if (view === undefined) return [];
-    const counters = await readCounters(this.#pool.at(node), ranges).catch(() => undefined);
+    const counters = await readCounters(this.#pool.at(node), ranges).catch(ifFailed(undefined));
     if (counters === undefined || 'why' in counters) return [];
     const atMs = this.#clock.monotonicMs();
     return [...counters].map(([slot, now]) => {

@@ -1,10 +1,12 @@
 /** Queries masters for moving slots: slots open for MIGRATE with their remaining keys, and atomic migrations. */
+
 import type { ClientPool } from '../../../client/pool.ts';
 import { withViews } from '../../../cluster/merge.ts';
 import { eachOnce, type MeasuredMigration } from '../../../cluster/migrations.ts';
 import { mastersOf, nodeById, type Topology, viewsOf } from '../../../cluster/topology.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../../survey/cluster-nodes.ts';
+import { ifFailed } from '../../../survey/if-failed.ts';
 import { askMigrations, keysInMigration } from '../../../survey/migrations.ts';
 import { countKeys } from '../../../survey/slot-keys.ts';
 import type { OpenSlotKeys } from './sample.ts';
@@ -18,7 +20,7 @@ export async function refresh(
   const views = await Promise.all(
     viewsOf(topology).map(async (view) => {
       if (!ids.has(view.id)) return view;
-      const lines = await fetchNodes(pool.at(view)).catch(() => view.lines);
+      const lines = await fetchNodes(pool.at(view)).catch(ifFailed(view.lines));
       return { ...view, lines, kind: undefined };
     }),
   );
@@ -41,7 +43,7 @@ export async function askOpenSlots(pool: ClientPool, topology: Topology): Promis
       const source = nodeById(topology, sourceId);
       if (source?.view === undefined) return [];
       const slots = [...open.keys()];
-      const counts = await countKeys(pool.at(source), slots).catch(() => []);
+      const counts = await countKeys(pool.at(source), slots).catch(ifFailed([]));
       return slots.flatMap((slot, index) => {
         const keys = counts[index];
         return keys === undefined ? [] : [{ slot, sourceId, targetId: open.get(slot) ?? '', keys }];
@@ -74,7 +76,7 @@ export class MigrationReader {
       mastersOf(topology).map(async ({ view }) => {
         if (view === undefined) return [];
         const client = this.#pool.at(view);
-        const found = await askMigrations(client, versionFrom(view), this.#countOnce).catch(() => []);
+        const found = await askMigrations(client, versionFrom(view), this.#countOnce).catch(ifFailed([]));
         return found ?? [];
       }),
     );

@@ -11,6 +11,7 @@ import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { type Group, nameOf, type Server, serversOf } from '../../../sentinel/group.ts';
 import { findGroupProblems, type GroupFinding, mayPass } from '../../../sentinel/health.ts';
 import { surveyGroup } from '../../../survey/sentinels.ts';
+import { withWriteStates } from '../../../survey/write-states.ts';
 import { askNode } from './ask-node.ts';
 import { topologyOfGroup } from './group-topology.ts';
 import { type DataSize, isPulse, type NoPulse, type Pulse } from './sample.ts';
@@ -50,7 +51,7 @@ export class GroupWatcher {
     // The Sentinels of the command line may be gone.
     const known = (this.#group?.sentinels ?? []).filter(({ view }) => view !== undefined);
     const seeds = [...this.#seeds, ...known.map(({ address }) => address)];
-    const group = await surveyGroup(this.#pool, seeds, answerMs);
+    const group = await withWriteStates(this.#pool, await surveyGroup(this.#pool, seeds, answerMs));
     const findings = findGroupProblems(group);
     const before = this.#doubtful;
     this.#doubtful = findings.filter(mayPass);

@@ -125,12 +125,13 @@ function nextCourse(
     closed.length > 0 ||
     keysMoved !== last ||
     [...open.keys()].some((slot) => !before.open.has(slot));
+  const isIdle = [...open.keys()].some((slot) => sample.idleSlots?.has(slot));
   const marks = [...(before?.marks ?? []), { atMs: sample.atMs, keysMoved }];
   return {
     ...pair,
     slotsMoved: (before?.slotsMoved ?? 0) + closed.length,
     marks: marks.filter(({ atMs }) => sample.atMs - atMs <= rateWindowMs),
-    activeMs: isActive ? sample.atMs : before.activeMs,
+    activeMs: isIdle ? Number.NEGATIVE_INFINITY : isActive ? sample.atMs : before.activeMs,
     open,
   };
 }

@@ -2,6 +2,7 @@
 import type { Finding } from '../../../cluster/health.ts';
 import type { MeasuredMigration } from '../../../cluster/migrations.ts';
 import type { Topology } from '../../../cluster/topology.ts';
+import type { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import type { Address } from '../../../protocol/text/addresses.ts';
 import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
 import type { Group } from '../../../sentinel/group.ts';
@@ -72,6 +73,8 @@ export interface Sample {
   readonly pulses: ReadonlyMap<string, Pulse | NoPulse>;
   readonly sizes: ReadonlyMap<string, DataSize>;
   readonly openSlots: readonly OpenSlotKeys[];
+  /** Open slots that a check has just found not to be moving. */
+  readonly idleSlots?: SlotSet | undefined;
   /** trib processes that change the cluster. */
   readonly jobs: readonly RunningJob[];
   /** Atomic slot migrations. */

@@ -1,4 +1,5 @@
 /** Derives the state that a watch shows from samples: rates, lags, moves, and a log of events. Pure. */
+import { isOfTemporarySetting } from '../../../cluster/drift.ts';
 import type { Topology } from '../../../cluster/topology.ts';
 import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
 import type { Group } from '../../../sentinel/group.ts';
@@ -28,9 +29,15 @@ export interface WatchState {
 
 const maxEvents = 200;
 
-/** Open slots are not a problem while they are moving. */
-function isShownAsMove(kind: Sample['findings'][number]['kind'], moves: readonly MoveState[]): boolean {
-  return kind === 'migrating-slots' || (kind === 'open-slots' && !moves.some(({ isStalled }) => isStalled));
+/** Open slots are not a problem while they are moving, nor are the settings that a running job will restore. */
+function isPartOfMove(
+  finding: Sample['findings'][number],
+  moves: readonly MoveState[],
+  sample: Sample,
+): boolean {
+  if (finding.kind === 'open-slots')
+    return (sample.idleSlots?.size ?? 0) === 0 && !moves.some(({ isStalled }) => isStalled);
+  return finding.kind === 'migrating-slots' || (sample.jobs.length > 0 && isOfTemporarySetting(finding));
 }
 
 export function nextState(before: WatchState | undefined, sample: Sample): WatchState {
@@ -45,7 +52,7 @@ export function nextState(before: WatchState | undefined, sample: Sample): Watch
     nodes,
     jobs: sample.jobs,
     moves,
-    findings: sample.findings.filter(({ kind }) => !isShownAsMove(kind, moves)),
+    findings: sample.findings.filter((finding) => !isPartOfMove(finding, moves, sample)),
     events: [...(before?.events ?? []), ...happened].slice(-maxEvents),
     hotSlots: sample.hotSlots,
     moveLog: log,

@@ -5,16 +5,22 @@
  */
 import type { ClientPool } from '../../../client/pool.ts';
 import { type Finding, type FindingKind, findProblems, hasErrors } from '../../../cluster/health.ts';
+import { openSlotsIn } from '../../../cluster/open-slots.ts';
 import { type ClusterNode, hasAddress, mastersOf, type Topology } from '../../../cluster/topology.ts';
 import { type Clock, delay } from '../../../core/clock.ts';
 import { messageOf } from '../../../core/errors.ts';
+import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../../protocol/text/addresses.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
+import { movingSlots } from '../../../runtime/jobs/moving-slots.ts';
 import { type RunningJob, runningJobs } from '../../../runtime/jobs/running-jobs.ts';
 import { openPool } from '../../../runtime/open-pool.ts';
 import type { SeededOptions } from '../../../runtime/options.ts';
 import { IsSentinel } from '../../../survey/ask-node.ts';
+import { withPauses } from '../../../survey/pauses.ts';
 import { survey } from '../../../survey/survey.ts';
+import { checkedParts } from '../../check/run.ts';
+import { confirmedFindings } from '../../check/run-findings.ts';
 import { HotSlotReader } from './ask-hot-slots.ts';
 import { askOpenSlots, MigrationReader, refresh } from './ask-moves.ts';
 import { askNode } from './ask-node.ts';
@@ -25,6 +31,8 @@ import { nextState, type WatchState } from './state.ts';
 export interface WatchOptions extends SeededOptions {
   /** Time between two states. */
   readonly intervalMs: number;
+  /** The first state has the findings of `check`, which can take a second. Otherwise later states complete them. */
+  readonly checksFirst?: boolean;
 }
 
 /** Reply timeout of a node. */
@@ -53,7 +61,7 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
     options.signal?.addEventListener('abort', () => resolve(), { once: true });
   });
   try {
-    let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, clock, options.seeds);
+    let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, clock, options);
     try {
       await Promise.race([watcher.survey(), aborted]);
     } catch (error) {
@@ -77,6 +85,7 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
 
 /** Findings that a healthy move or failover causes briefly: they count only if the next survey confirms them. */
 const passing: ReadonlySet<FindingKind> = new Set([
+  'broken-link',
   'disagreement',
   'multiple-owners',
   'uncovered-slots',
@@ -87,6 +96,7 @@ class Watcher {
   readonly #pool: ClientPool;
   readonly #clock: Clock;
   readonly #seeds: readonly Address[];
+  readonly #checksFirst: boolean;
   readonly #pulses = new Map<string, Pulse | NoPulse>();
   readonly #sizes = new Map<string, DataSize>();
   readonly #migrations: MigrationReader;
@@ -96,6 +106,7 @@ class Watcher {
   #topology: Topology | undefined;
   #findings: readonly Finding[] = [];
   #doubtful: readonly Finding[] = [];
+  #idleSlots = new SlotSet();
   #openSlots: readonly OpenSlotKeys[] = [];
   #underWay: Awaited<ReturnType<MigrationReader['ask']>> = [];
   #jobs: readonly RunningJob[] = [];
@@ -106,7 +117,8 @@ class Watcher {
   #sizedMs = Number.NEGATIVE_INFINITY;
   #movesMs = Number.NEGATIVE_INFINITY;
 
-  constructor(pool: ClientPool, clock: Clock, seeds: readonly Address[]) {
+  constructor(pool: ClientPool, clock: Clock, { seeds, checksFirst = false }: WatchOptions) {
+    this.#checksFirst = checksFirst;
     this.#pool = pool;
     this.#clock = clock;
     this.#seeds = seeds;
@@ -116,20 +128,32 @@ class Watcher {
 
   async survey(): Promise<void> {
     this.#surveyedMs = this.#clock.monotonicMs();
+    const isFirst = this.#topology === undefined;
+    const isCheck = isFirst && this.#checksFirst;
     const topology = await survey(this.#pool, this.#knownSeeds(), {
+      ...checkedParts,
+      migrations: isCheck,
       anyCluster: true,
-      settings: true,
-      reportDenied: true,
       timeoutMs: answerMs,
     });
-    const findings = findProblems(topology);
-    const isFirst = this.#topology === undefined;
+    const findings = isCheck
+      ? await this.#check(topology)
+      : findProblems(await withPauses(this.#pool, topology));
     const before = this.#doubtful;
     this.#doubtful = findings.filter(({ kind }) => passing.has(kind));
     this.#findings = findings.filter(
       ({ kind }) => isFirst || !passing.has(kind) || before.some((finding) => finding.kind === kind),
     );
     this.#topology = topology;
+  }
+
+  async #check(topology: Topology): Promise<Finding[]> {
+    const tools = { pool: this.#pool, clock: this.#clock };
+    const findings = await confirmedFindings(tools, topology, this.#seeds);
+    const moving = SlotSet.fromRanges((await movingSlots(tools, topology)).flatMap(({ slots }) => slots));
+    const open = openSlotsIn(topology).flatMap(({ slots }) => slots);
+    this.#idleSlots = new SlotSet(open.filter((slot) => !moving.has(slot)));
+    return findings;
   }
 
   /** Sends the queries that are due, and waits briefly for the replies. */
@@ -169,6 +193,7 @@ class Watcher {
       pulses: new Map(this.#pulses),
       sizes: new Map(this.#sizes),
       openSlots: this.#openSlots,
+      idleSlots: state === undefined ? this.#idleSlots : undefined,
       jobs: this.#jobs,
       migrations: this.#underWay,
       hotSlots: this.#hotSlots.hottest,

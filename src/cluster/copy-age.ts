@@ -1,0 +1,37 @@
+/**
+ * Finds copies that may be far older than the data of their master, whose disk trib cannot see. Pure.
+ */
+import { counted } from '../core/counted.ts';
+import { hasSynced } from './copies.ts';
+import { type ClusterNode, nameOfNode, type Topology, viewsOf } from './topology.ts';
+
+/** Servers report whole seconds, and trib queries them a moment apart. */
+const toleranceSeconds = 2;
+
+/**
+ * The writes of `master` that `copy` may lack beyond ordinary lag, as a noun phrase. Undefined if it was connected for
+ * as long as the master is known to have run.
+ */
+export function writesMissed(topology: Topology, copy: ClusterNode, master: ClusterNode): string | undefined {
+  const [name, writer] = [nameOfNode(copy), nameOfNode(master)];
+  if (!hasSynced(copy)) return `every write of ${writer} that is not in the file that ${name} has loaded`;
+  const downSeconds = copy.view?.replication.downSeconds ?? 0;
+  const missedSeconds = Math.floor(downSeconds - (secondsGone(topology, master) ?? downSeconds));
+  return missedSeconds > toleranceSeconds
+    ? `the writes of ${writer} in the ${counted(missedSeconds, 'second')} or more that it ran without ${name}`
+    : undefined;
+}
+
+/** Completes the name of a copy for which `writesMissed` has a result. */
+export function describeAge(copy: ClusterNode): string {
+  return hasSynced(copy)
+    ? 'lost its link while the master still ran'
+    : 'has not been connected to the master since it started, so its data may be of any age';
+}
+
+/** Seconds since a node last answered. Undefined if no peer that ran at that time reports it. */
+export function secondsGone(topology: Topology, { id, view }: ClusterNode): number | undefined {
+  if (view !== undefined) return 0;
+  const reports = viewsOf(topology).flatMap(({ failedSeconds }) => failedSeconds?.get(id) ?? []);
+  return reports.length === 0 ? undefined : Math.min(...reports);
+}

@@ -1,0 +1,72 @@
+/**
+ * Finds masters none of whose replicas would start an election. Pure.
+ * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
+ */
+import { hasSynced } from './copies.ts';
+import type { Finding } from './health.ts';
+import { isUp } from './node-state.ts';
+import { type Remedy, redisCli, seedsOf } from './remedy.ts';
+import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';
+
+const noFailover = 'cluster-replica-no-failover';
+const pingPeriod = 'repl-ping-replica-period';
+
+/** Settings that decide it, beside those that all nodes should share. */
+export const failoverSettings = [noFailover, pingPeriod] as const;
+
+/** Only for a survey with settings: a change to the cluster leaves replicas without a link for a moment. */
+export function findIneligibleReplicas(topology: Topology): Finding[] {
+  return slotHolders(topology).flatMap((master): Finding[] => {
+    const replicas = replicasOf(topology, master.id).filter(isUp);
+    const reasons = replicas.map(whyIneligible);
+    if (replicas.length === 0 || reasons.includes(undefined)) return [];
+    const list = replicas.map((replica, index) => `${nameOfNode(replica)} ${reasons[index]}`).join('; ');
+    return [
+      {
+        kind: 'no-automatic-failover',
+        severity: 'warning',
+        message: `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`,
+        nodes: [master, ...replicas].map(({ id }) => id),
+        slots: [],
+        // A replica that is allowed to replace a failed master does so at once, whatever its data.
+        remedies: isUp(master) ? [remedyFor(topology, replicas)] : [],
+      },
+    ];
+  });
+}
+
+function isBarred({ flags, view }: ClusterNode): boolean {
+  const setting = view?.settings?.get(noFailover);
+  return setting === undefined ? flags.includes('nofailover') : setting === 'yes';
+}
+
+function whyIneligible(replica: ClusterNode): string | undefined {
+  const { info, settings, replication, masterLinkUp } = replica.view ?? {};
+  if (info === undefined) return undefined;
+  if (isBarred(replica)) return `has ${noFailover} set`;
+  const setting = (name: string): number => Number(settings?.get(name));
+  const factor = setting('cluster-replica-validity-factor');
+  if (masterLinkUp === true || factor === 0) return undefined;
+  if (!hasSynced(replica))
+    return `has not been connected to it since it started${settings === undefined ? ', which counts unless cluster-replica-validity-factor is 0' : ''}`;
+  const limitSeconds = setting(pingPeriod) + ((factor + 1) * setting('cluster-node-timeout')) / 1000;
+  const downSeconds = replication?.downSeconds ?? 0;
+  return downSeconds > limitSeconds
+    ? `has been without it for ${downSeconds} s, longer than cluster-replica-validity-factor allows`
+    : undefined;
+}
+
+function remedyFor(topology: Topology, replicas: readonly ClusterNode[]): Remedy {
+  const barred = replicas.find(isBarred);
+  return barred === undefined
+    ? {
+        action: 'wait',
+        text: 'Let a replica synchronize',
+        command: `trib wait ${seedsOf(topology)} --for replicas`,
+      }
+    : {
+        action: 'inspect',
+        text: 'If that is not intended, allow it',
+        command: redisCli(barred, `config set ${noFailover} no`),
+      };
+}

@@ -1,0 +1,55 @@
+/**
+ * Looks for keys on masters that do not own their slots, where that is likely and cheap: a promoted replica does not know
+ * which slots its master was importing. `askSlotFacts` does the complete search. Only reads.
+ */
+import type { ClientPool } from '../client/pool.ts';
+import { migrationsIn } from '../cluster/migrations.ts';
+import { answeringMasters } from '../cluster/slot-facts.ts';
+import type { ClusterNode, Topology } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { infoKeyCount, parseInfo } from '../protocol/text/info.ts';
+import { fetchOwnNode, isMaster } from './cluster-nodes.ts';
+import { keyspaceCommand } from './databases.ts';
+import { countKeys } from './slot-keys.ts';
+
+/** Each costs a command for every slot. */
+const maxSearched = 3;
+
+/** The slots of such keys. For a cluster without open slots. Empty does not prove that there are none. */
+export async function askMisplacedSlots(pool: ClientPool, topology: Topology): Promise<SlotSet> {
+  if ((migrationsIn(topology) ?? []).length > 0) return new SlotSet();
+  const suspects = answeringMasters(topology).filter(
+    ({ view, slotCount }) =>
+      (view?.keyCount ?? 0) > 0 && (slotCount === 0 || view?.replication.former !== undefined),
+  );
+  try {
+    const hasMore = await Promise.all(suspects.map((node) => hasMoreThanItsSlots(pool, node)));
+    const searched = suspects.filter((_, index) => hasMore[index]).slice(0, maxSearched);
+    return new SlotSet((await Promise.all(searched.map((node) => foreignSlots(pool, node)))).flat());
+  } catch (error) {
+    // A master has failed since it answered, or the user may not count keys.
+    if (error instanceof TribError) return new SlotSet();
+    throw error;
+  }
+}
+
+/** Clients change the total while the slots are counted, so the smaller of two totals counts. */
+async function hasMoreThanItsSlots(pool: ClientPool, node: ClusterNode): Promise<boolean> {
+  const client = pool.at(node);
+  const counts = await countKeys(client, [...SlotSet.fromRanges(node.slots)]);
+  const total = infoKeyCount(parseInfo(String(await client.demand(keyspaceCommand, { repeatable: true }))));
+  return counts.reduce((sum, count) => sum + count, 0) < Math.min(total, node.view?.keyCount ?? 0);
+}
+
+async function foreignSlots(pool: ClientPool, node: ClusterNode): Promise<number[]> {
+  const client = pool.at(node);
+  const owned = SlotSet.fromRanges(node.slots);
+  const others = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !owned.has(slot));
+  const counts = await countKeys(client, others);
+  // A move or a failover may have begun since the survey.
+  const now = await fetchOwnNode(client);
+  if (!isMaster(now) || now.importing.length > 0 || !SlotSet.fromRanges(now.slots).equals(owned)) return [];
+  return others.filter((_, index) => counts[index] !== 0);
+}
