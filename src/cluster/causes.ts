@@ -3,9 +3,19 @@
  * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
  */
 import { counted } from '../core/counted.ts';
-import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
-import { hasAllWritesOf, hasSynced, keysLost, keysOf } from './copies.ts';
-import { describeAge } from './copy-age.ts';
+import { formatRanges } from '../protocol/slots/slot-set.ts';
+import { hasAllWritesOf, keysLost, keysOf } from './copies.ts';
+import { describeAge, writesMissed } from './copy-age.ts';
+import {
+  fixCommand,
+  fixLine,
+  fixRemedy,
+  keysLostByRehoming,
+  lastResorts,
+  lossesOf,
+  lossyFix,
+  needsOperator,
+} from './fix-remedies.ts';
 import type { CopyReport, Finding, FindingKind } from './health.ts';
 import {
   describeAbsence,
@@ -16,111 +26,38 @@ import {
   stateOf,
   strangerAt,
 } from './node-state.ts';
-import {
-  keysDiscarded,
-  type Outage,
-  type Recovery,
-  replacesUnreachable,
-  strandedKeys,
-  writesAtRisk,
-} from './recovery.ts';
-import { checkAgain, listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
+import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
+import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
 import {
   type ClusterNode,
-  distinctViews,
   hasAddress,
-  lineIn,
   nameOfId,
   nameOfNode,
   namesOf,
   nodeById,
   replicasOf,
   type Topology,
-  viewsOf,
 } from './topology.ts';
 
 export function findCauses(topology: Topology, recovery: Recovery): Finding[] {
-  const shards = recovery.outages.map((outage) => outageFinding(topology, recovery, outage));
-  const isUrgent = ({ remedies = [] }: Finding, index: number): boolean =>
-    !lastResorts(topology, recovery).includes(recovery.outages[index] as Outage) &&
-    remedies.some(({ action, alternative }) => !alternative && (action === 'run' || action === 'save'));
+  const lost = lastResorts(topology, recovery);
+  const [urgent, others]: [Finding[], Finding[]] = [[], []];
+  for (const outage of recovery.outages) {
+    const finding = outageFinding(topology, recovery, outage);
+    const acts = finding.remedies?.some(
+      ({ action, alternative }) => !alternative && (action === 'run' || action === 'save'),
+    );
+    (acts === true && !lost.includes(outage) ? urgent : others).push(finding);
+  }
   return [
-    ...shards.filter(isUrgent),
+    ...urgent,
     ...splitFindings(topology, recovery),
-    ...shards.filter((finding, index) => !isUrgent(finding, index)),
+    ...others,
     ...chainFindings(topology, recovery),
     ...outsiderFindings(topology, recovery),
   ];
-}
-
-/** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
-function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
-  return needsOperator(topology, recovery) ? undefined : fixLine(topology, recovery);
-}
-
-function needsOperator(topology: Topology, recovery: Recovery): boolean {
-  const { outages, rivals, rehomings, isPartitioned } = recovery;
-  return (
-    isPartitioned ||
-    // A node that has just restarted does not know yet that it is cut off.
-    (recovery.reconnect === 'forgotten' &&
-      topology.nodes.some((node) => isUp(node) && node.suspectedBy.length > 0)) ||
-    rivals.some(({ losesData }) => losesData) ||
-    outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
-    outages.some((outage) => writesAtRisk(topology, outage) !== undefined) ||
-    rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
-  );
-}
-
-/** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */
-function fixLine(topology: Topology, { outages }: Recovery): string {
-  const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
-  const forgotten = topology.nodes.filter(
-    (node) =>
-      (keysOf(node) > 0 || (isUp(node) && node.slotCount > 0)) &&
-      views.some((view) => {
-        const line = lineIn(view, node.id);
-        return (
-          line === undefined || (node.slotCount > 0 && line.slots.length === 0 && line.masterId === undefined)
-        );
-      }),
-  );
-  const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
-  return `trib fix ${seedsOf(topology, forgotten)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
-}
-
-/** Advises `trib fix` if it would run. */
-export function fixRemedy(topology: Topology, recovery: Recovery, text: string): Remedy {
-  const command = fixCommand(topology, recovery);
-  return command === undefined ? checkAgain(topology) : { action: 'run', text, command };
-}
-
-/** Shards whose best data may be on the disk of a node that is down. `trib fix` gives it up only as a last resort. */
-function lastResorts(topology: Topology, { outages }: Recovery): Outage[] {
-  return outages.filter(
-    (outage) => outage.decision.action === 'give-up' || writesAtRisk(topology, outage) !== undefined,
-  );
-}
-
-/** What `trib fix` discards of these shards. */
-function lossesOf(topology: Topology, outages: readonly Outage[]): string[] {
-  const givenUp = outages.flatMap(({ decision, slots }) =>
-    decision.action === 'give-up' ? slots.ranges() : [],
-  );
-  return [
-    ...(givenUp.length === 0
-      ? []
-      : [`the keys of slots ${formatRanges(SlotSet.fromRanges(givenUp).ranges(), ',')}`]),
-    ...outages.flatMap((outage) => writesAtRisk(topology, outage) ?? []),
-  ];
-}
-
-/** The command repairs all shards, so it also names what the others lose. */
-function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
-  const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
-  return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
 }
 
 function cause(
@@ -286,7 +223,8 @@ function waitingRemedies(
   const waiting = nodeRemedies(topology, node);
   const loadsSnapshot =
     node === master && node.refusal === 'loading' && best?.view?.settings?.get('appendonly') === 'no';
-  if (!loadsSnapshot || best.masterId !== node.id || !hasSynced(best) || keysOf(best) === 0) return waiting;
+  if (!loadsSnapshot || best.masterId !== node.id || keysOf(best) === 0) return waiting;
+  if (writesMissed(topology, best, node) !== undefined) return [saveRemedy(best), ...waiting];
   return [
     takeover(topology, best, `Promote ${nameOfNode(best)}, or the snapshot overwrites its newer data`),
     ...waiting,
@@ -413,10 +351,6 @@ function networkRemedy(topology: Topology): Remedy {
     return { action: 'connect', text: 'Restore the network between them, for client ports and bus ports' };
   const text = `Before you restore the network, let ${namesOf(loading)} finish loading, and check again`;
   return { action: 'wait', text, nodes: loading.map(({ id }) => id) };
-}
-
-function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {
-  return outages.some(({ copies }) => copies.includes(replica)) ? 0 : strandedKeys(topology, replica);
 }
 
 function chainFindings(topology: Topology, recovery: Recovery): Finding[] {

@@ -3,6 +3,7 @@
  */
 import { counted } from '../core/counted.ts';
 import { hasSynced } from './copies.ts';
+import { isUp } from './node-state.ts';
 import { type ClusterNode, nameOfNode, type Topology, viewsOf } from './topology.ts';
 
 /** Servers report whole seconds, and trib queries them a moment apart. */
@@ -30,8 +31,8 @@ export function describeAge(copy: ClusterNode): string {
 }
 
 /** Seconds since a node last answered. Undefined if no peer that ran at that time reports it. */
-export function secondsGone(topology: Topology, { id, view }: ClusterNode): number | undefined {
-  if (view !== undefined) return 0;
-  const reports = viewsOf(topology).flatMap(({ failedSeconds }) => failedSeconds?.get(id) ?? []);
+export function secondsGone(topology: Topology, node: ClusterNode): number | undefined {
+  if (isUp(node)) return 0;
+  const reports = viewsOf(topology).flatMap(({ failedSeconds }) => failedSeconds?.get(node.id) ?? []);
   return reports.length === 0 ? undefined : Math.min(...reports);
 }

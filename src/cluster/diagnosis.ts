@@ -1,7 +1,8 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
 import type { Severity } from '../core/severity.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { findCauses, fixRemedy } from './causes.ts';
+import { findCauses } from './causes.ts';
+import { fixRemedy } from './fix-remedies.ts';
 import type { Finding, FindingKind } from './health.ts';
 import { planRecovery } from './recovery.ts';
 import { remediesFor } from './remedies.ts';

@@ -212,8 +212,10 @@ function fileRemedies(topology: Topology, node: ClusterNode): Remedy[] {
   const goneSeconds = secondsGone(topology, node) ?? Number.POSITIVE_INFINITY;
   // Uptimes are rounded down to seconds.
   const mayHaveRestarted = ({ view }: ClusterNode): boolean =>
-    view?.failedSeconds?.has(node.id) !== true &&
-    (view?.uptimeSeconds ?? Number.POSITIVE_INFINITY) <= goneSeconds + 1;
+    view === undefined ||
+    (view.failedSeconds?.has(node.id) !== true &&
+      view.uptimeSeconds !== undefined &&
+      view.uptimeSeconds <= goneSeconds + 1);
   const isInDoubt =
     master === undefined
       ? slotHolders(topology).some(mayHaveRestarted)

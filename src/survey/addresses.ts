@@ -5,7 +5,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { ReplyError, refusal } from '../client/command.ts';
+import { ifFailed, ReplyError, refusal } from '../client/command.ts';
 import type { RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
@@ -14,7 +14,6 @@ import { announcedBy, lineIn, type NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
-import { ifFailed } from './if-failed.ts';
 
 /** A balancer that picks one of three nodes at random stays unnoticed once in 729 times. The proof then still holds. */
 const trials = 6;

@@ -1,12 +1,12 @@
 /** Queries how much data the masters can take under their maxmemory, for planners. Only reads. */
 
+import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type Memory, memoryOf } from '../cluster/memory.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Room } from '../plan/room.ts';
 import { parseInfo } from '../protocol/text/info.ts';
-import { ifFailed } from './if-failed.ts';
 import { measureSlots } from './measure-slots.ts';
 
 /** By ID of the master. Throws a TribError. */

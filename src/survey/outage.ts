@@ -1,5 +1,6 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
 
+import { ifFailed } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
@@ -18,7 +19,6 @@ import {
   sentinelHostsIn,
 } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from './cluster-nodes.ts';
-import { ifFailed } from './if-failed.ts';
 import { countKeys } from './slot-keys.ts';
 
 /** A node runs, but does not tell its view. */

@@ -20,7 +20,7 @@ const briefMs = 1200;
 const keyPrefix = '__trib__:probe:';
 
 /** Commands with which a client waits although the server is not paused. */
-const waitsByItself = /^(b[lr]|bz|xread|wait|.*\.)/;
+const waitsByItself = /^(b[lr]|bz|xread|wait|s?flush|cluster|shutdown|.*\.)/;
 
 /** Adds `pause` to the views of paused masters. The topology must have been surveyed with settings. */
 export async function withPauses(pool: ClientPool, topology: Topology): Promise<Topology> {

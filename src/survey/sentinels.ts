@@ -1,6 +1,13 @@
 /** Surveys a group: queries all Sentinels, then all masters and replicas that they list. Only reads. */
 
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../client/command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  ifFailed,
+  type Reply,
+  ReplyError,
+  refusal,
+} from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -33,7 +40,6 @@ import {
 } from '../sentinel/group.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { linkDownSeconds } from './ask-node.ts';
-import { ifFailed } from './if-failed.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */

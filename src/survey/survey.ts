@@ -1,6 +1,6 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
-import { ConnectionLost } from '../client/command.ts';
+import { ConnectionLost, ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/clones.ts';
@@ -16,7 +16,6 @@ import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
 import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
-import { ifFailed } from './if-failed.ts';
 import { askMigrations } from './migrations.ts';
 import { NodeRefuses, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
 

@@ -27,6 +27,21 @@ function found(info: Record<string, string>, settings: Record<string, string> = 
 }
 
 describe('findRefusedWrites', () => {
+  it.each([
+    [{ maxmemory: '1000' }, 'error', '(OOM)'],
+    [{ min_slaves_good_slaves: '0' }, 'error', '(NOREPLICAS)'],
+    [{ rdb_last_bgsave_status: 'err' }, 'warning', 'may refuse writes'],
+  ])('reports what INFO shows if CONFIG is denied: %j', (fields, severity, text) => {
+    const info = new Map(Object.entries({ ...usualInfo, ...fields }));
+    const views = threeMasters.map(({ number }) =>
+      viewOf(number, threeMasters, number === 2 ? { info } : {}),
+    );
+    expect(findProblems(topologyOf(views))[0]).toMatchObject({
+      severity,
+      message: expect.stringContaining(text),
+    });
+  });
+
   it('accepts masters that take writes', () => {
     expect(found({})).toEqual([]);
   });
@@ -44,6 +59,16 @@ describe('findRefusedWrites', () => {
       { 'min-replicas-to-write': '1' },
     ],
     ['it has reached maxmemory, and its maxmemory-policy is noeviction (OOM)', { maxmemory: '1000' }, {}],
+    [
+      'it has reached maxmemory, and its maxmemory-policy volatile-lru finds no key with a time to live (OOM)',
+      { maxmemory: '1000', maxmemory_policy: 'volatile-lru', db0: 'keys=9,expires=0' },
+      {},
+    ],
+    [
+      'it has reached maxmemory, and its maxmemory-policy allkeys-lru has no key left to evict (OOM)',
+      { maxmemory: '1000', maxmemory_policy: 'allkeys-lru' },
+      {},
+    ],
   ])('reports a master that refuses writes: %s', (reason, info, settings) => {
     expect(found(info, settings)).toEqual([
       expect.stringMatching(`^error: Master 127.0.0.1:7002 refuses writes: `),
@@ -54,7 +79,12 @@ describe('findRefusedWrites', () => {
   it.each<[string, Record<string, string>, Record<string, string>]>([
     ['does not save', { rdb_last_bgsave_status: 'err' }, { save: '' }],
     ['may write in spite of it', { rdb_last_bgsave_status: 'err' }, { 'stop-writes-on-bgsave-error': 'no' }],
-    ['evicts keys', { maxmemory: '1000', maxmemory_policy: 'allkeys-lru' }, {}],
+    ['evicts keys', { maxmemory: '1000', maxmemory_policy: 'allkeys-lru', db0: 'keys=9,expires=0' }, {}],
+    [
+      'evicts keys with a time to live',
+      { maxmemory: '1000', maxmemory_policy: 'volatile-ttl', db0: 'keys=9,expires=1' },
+      {},
+    ],
     [
       'has only its replication buffer above maxmemory',
       { maxmemory: '1000', mem_not_counted_for_evict: '1000' },

@@ -62,7 +62,7 @@ function outage(
 
 describe('of two replicas', () => {
   it.each([
-    ['one restarted empty', copy(0, 1, 'new', -1), copy(100, 0), [100]],
+    ['one restarted empty', copy(0, 1, 'new', -1), copy(100, 0), [100, undefined]],
     ['one has the offset of another history', copy(3, 9000, 'other'), copy(100, 500), [97]],
     ['one lost its link long ago', copy(80, 400, 'shard', 900), copy(100, 500), [20]],
     ['one lags as usual', copy(95, 400), copy(100, 500), []],
@@ -176,4 +176,61 @@ describe('fix', () => {
 it('a repeated create says that the nodes form a cluster', () => {
   const hint = 'These nodes already form a cluster. Nothing was changed. See: trib check 127.0.0.1:7001';
   expect(() => refuseAnyUsed(clusterOf(threeMasters).nodes)).toThrow(expect.objectContaining({ hint }));
+});
+
+describe('a replica that may be far behind its dead master', () => {
+  /** The peers last reached master 1 this long ago. */
+  function goneFor(seconds: number, topology: Topology): Topology {
+    const failedSeconds = new Map([[idOf(1), seconds]]);
+    return {
+      ...topology,
+      nodes: topology.nodes.map((node) => ({ ...node, view: node.view && { ...node.view, failedSeconds } })),
+    };
+  }
+  const takeover = (topology: Topology): Plan =>
+    planFailover(topology, { replicaId: idOf(4), way: 'takeover' });
+
+  it.each([
+    ['has only loaded a file', outage([copy(100, 1, 'new', -1)]), 'that is not in the file'],
+    [
+      'lost its link earlier',
+      goneFor(20, outage([copy(100, 500, 'shard', 80)])),
+      'in the 60 seconds or more',
+    ],
+  ])('%s: check starts the master first, and a promotion states the loss', (_, topology, loss) => {
+    expect(advice(topology)).toEqual([
+      'redis-cli -h 127.0.0.1 -p 7004 save',
+      'trib check N2,HOST:PORT',
+      'start',
+      'trib fix N2 --fix-with-unreachable-masters --allow-data-loss',
+    ]);
+    expect(findProblems(topology)[0]?.remedies?.at(-1)).toMatchObject({
+      alternative: true,
+      discards: expect.stringContaining(loss),
+    });
+    for (const plan of [repair(topology), takeover(topology)])
+      expect(findDataLoss(plan, topology)).toMatchObject([
+        { oldCopy: { writes: expect.stringContaining(loss) } },
+      ]);
+  });
+
+  it('is promoted without that if it lost its link when the master failed', () => {
+    const topology = goneFor(79, outage([copy(100, 500, 'shard', 80)]));
+    expect(lossOf(repair(topology), topology)).toEqual([]);
+  });
+
+  it('is not forced on a live master with as many keys', () => {
+    const options = [copy(100, 900), {}, {}, copy(100, 1, 'new', -1)];
+    const topology = topologyOf(
+      threeAndThree.map(({ number }) => viewOf(number, threeAndThree, options[number - 1])),
+    );
+    expect(lossOf(takeover(topology), topology)).toEqual([undefined]);
+  });
+});
+
+it('fix assigns no slots while a node outside the shards has not counted its keys', () => {
+  const members = [...threeMasters.slice(1), { number: 4 }];
+  const views = members.map(({ number }) => viewOf(number, members));
+  const uncounted = { ...(views[2] as NodeView), keyCount: 9, countFailure: 'It did not answer.' };
+  expect(() => repair(topologyOf([...views.slice(0, 2), uncounted]))).toThrow('did not count its keys');
 });

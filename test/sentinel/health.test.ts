@@ -190,3 +190,15 @@ describe('findGroupProblems', () => {
     expect([...new Set(without.map(({ kind }) => kind))]).toEqual(['no-candidate']);
   });
 });
+
+it('names what Sentinels discard if they promote a replica that has only loaded a file', () => {
+  const dead = { silent: [6379], flags: { 6379: ['master', 's_down'] } };
+  const cures = (linkDownSeconds: number): string =>
+    findGroupProblems(groupWith({ ...dead, servers: { 6380: { linkUp: false, linkDownSeconds } } }))
+      .map(({ kind, cure }) => `${kind}: ${cure}`)
+      .join('\n');
+  expect(cures(-1)).toMatch(
+    /master-down: .*Copy its files.*\nunknown-age: Start 127.0.0.1:6379 with its data/,
+  );
+  expect(cures(3)).not.toContain('files');
+});

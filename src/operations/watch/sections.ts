@@ -6,7 +6,7 @@ import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { describeImpact } from '../../cluster/impact.ts';
-import { nameOfId, slotOwners } from '../../cluster/topology.ts';
+import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Severity } from '../../core/severity.ts';
 import type { RunningJob } from '../../runtime/jobs/running-jobs.ts';
@@ -36,9 +36,12 @@ const widthForNames = 110;
 
 export function headLine(state: WatchState, width: number): Line {
   // Skip masters that were replaced and are down: nodes list them until they return.
-  const masters = state.nodes.filter(
+  const listed = state.nodes.filter(
     ({ role, silence, slotCount }) => role === 'master' && (silence === undefined || slotCount > 0),
   );
+  // Just after a failover, the promoted replica and its master both answer as masters.
+  const replaced = new Set(listed.map(({ id }) => nodeById(state.topology, id)?.masterId));
+  const masters = listed.filter(({ id }) => !replaced.has(id));
   const sum = (values: readonly (number | undefined)[]): number =>
     values.reduce<number>((total, value) => total + (value ?? 0), 0);
   const errors = rootFindings(state.findings).filter(({ severity }) => severity === 'error').length;

@@ -52,7 +52,12 @@ describe('problems on a terminal', () => {
       { number: 4, replicaOf: 3, epoch: 3 },
     ];
     const views = [1, 2, 4].map((number) =>
-      viewOf(number, members, { state: 'fail', masterLinkUp: false, keyCount: 9 }),
+      viewOf(number, members, {
+        state: 'fail',
+        masterLinkUp: false,
+        keyCount: 9,
+        replication: { downSeconds: 5 },
+      }),
     );
     const silence = { address: { host: '127.0.0.1', port: 7003 }, reason: 'connection refused.' };
     const lines = linesOf(topologyOf(views, [silence]));

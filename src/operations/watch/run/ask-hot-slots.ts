@@ -3,11 +3,11 @@
  * every five minutes; in between, only the hottest slots are read.
  */
 
+import { ifFailed } from '../../../client/command.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { type ClusterNode, slotHolders, slotOwners, type Topology } from '../../../cluster/topology.ts';
 import type { Clock } from '../../../core/clock.ts';
 import type { SlotCounters } from '../../../protocol/text/slot-stats.ts';
-import { ifFailed } from '../../../survey/if-failed.ts';
 import { growth, readCounters } from '../../../survey/slot-load.ts';
 import type { HotSlot } from './sample.ts';
 

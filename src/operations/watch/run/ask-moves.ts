@@ -1,12 +1,12 @@
 /** Queries masters for moving slots: slots open for MIGRATE with their remaining keys, and atomic migrations. */
 
+import { ifFailed } from '../../../client/command.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { withViews } from '../../../cluster/merge.ts';
 import { eachOnce, type MeasuredMigration } from '../../../cluster/migrations.ts';
 import { mastersOf, nodeById, type Topology, viewsOf } from '../../../cluster/topology.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../../survey/cluster-nodes.ts';
-import { ifFailed } from '../../../survey/if-failed.ts';
 import { askMigrations, keysInMigration } from '../../../survey/migrations.ts';
 import { countKeys } from '../../../survey/slot-keys.ts';
 import type { OpenSlotKeys } from './sample.ts';

@@ -12,6 +12,7 @@ import { type Group, nameOf, type Server, serversOf } from '../../../sentinel/gr
 import { findGroupProblems, type GroupFinding, mayPass } from '../../../sentinel/health.ts';
 import { surveyGroup } from '../../../survey/sentinels.ts';
 import { withWriteStates } from '../../../survey/write-states.ts';
+import { checkGroup } from '../../check/run-group.ts';
 import { askNode } from './ask-node.ts';
 import { topologyOfGroup } from './group-topology.ts';
 import { type DataSize, isPulse, type NoPulse, type Pulse } from './sample.ts';
@@ -29,6 +30,7 @@ export class GroupWatcher {
   readonly #pool: ClientPool;
   readonly #clock: Clock;
   readonly #seeds: readonly Address[];
+  readonly #checksFirst: boolean;
   readonly #pulses = new Map<string, Pulse | NoPulse>();
   readonly #sizes = new Map<string, DataSize>();
   readonly #running = new Map<string, Promise<void>>();
@@ -40,7 +42,8 @@ export class GroupWatcher {
   #changedMs = Number.NEGATIVE_INFINITY;
   #sizedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(pool: ClientPool, clock: Clock, seeds: readonly Address[]) {
+  constructor(pool: ClientPool, clock: Clock, seeds: readonly Address[], checksFirst = false) {
+    this.#checksFirst = checksFirst;
     this.#pool = pool;
     this.#clock = clock;
     this.#seeds = seeds;
@@ -48,6 +51,7 @@ export class GroupWatcher {
 
   async survey(): Promise<void> {
     this.#surveyedMs = this.#clock.monotonicMs();
+    if (this.#checksFirst && this.#group === undefined) return this.#check();
     // The Sentinels of the command line may be gone.
     const known = (this.#group?.sentinels ?? []).filter(({ view }) => view !== undefined);
     const seeds = [...this.#seeds, ...known.map(({ address }) => address)];
@@ -61,6 +65,15 @@ export class GroupWatcher {
     );
     this.#group = group;
     this.#topology = topologyOfGroup(group);
+  }
+
+  async #check(): Promise<void> {
+    for await (const event of checkGroup({ pool: this.#pool, clock: this.#clock }, this.#seeds)) {
+      if (event.type !== 'group-checked') continue;
+      this.#findings = event.findings;
+      this.#group = event.group;
+      this.#topology = topologyOfGroup(event.group);
+    }
   }
 
   async round(): Promise<void> {

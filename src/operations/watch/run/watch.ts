@@ -31,7 +31,7 @@ import { nextState, type WatchState } from './state.ts';
 export interface WatchOptions extends SeededOptions {
   /** Time between two states. */
   readonly intervalMs: number;
-  /** The first state has the findings of `check`, which can take a second. Otherwise later states complete them. */
+  /** The first state has the findings of `check`, which can take some seconds. Otherwise later states complete them. */
   readonly checksFirst?: boolean;
 }
 
@@ -66,7 +66,7 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
       await Promise.race([watcher.survey(), aborted]);
     } catch (error) {
       if (!(error instanceof IsSentinel)) throw error;
-      watcher = new GroupWatcher(pool, clock, options.seeds);
+      watcher = new GroupWatcher(pool, clock, options.seeds, options.checksFirst);
       await Promise.race([watcher.survey(), aborted]);
     }
     let state: WatchState | undefined;

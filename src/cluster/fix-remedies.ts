@@ -1,0 +1,87 @@
+/** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
+import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
+import { keysOf } from './copies.ts';
+import { isAlone, isUp } from './node-state.ts';
+import {
+  keysDiscarded,
+  type Outage,
+  type Recovery,
+  replacesUnreachable,
+  strandedKeys,
+  writesAtRisk,
+} from './recovery.ts';
+import { checkAgain } from './remedies.ts';
+import { type Remedy, seedsOf } from './remedy.ts';
+import { type ClusterNode, distinctViews, lineIn, type Topology, viewsOf } from './topology.ts';
+
+/** The `trib fix` that repairs the cluster and gives up nothing. Undefined if the operator has to act first. */
+export function fixCommand(topology: Topology, recovery: Recovery): string | undefined {
+  return needsOperator(topology, recovery) ? undefined : fixLine(topology, recovery);
+}
+
+export function needsOperator(topology: Topology, recovery: Recovery): boolean {
+  const { outages, rivals, rehomings, isPartitioned } = recovery;
+  return (
+    isPartitioned ||
+    // A node that has just restarted does not know yet that it is cut off.
+    (recovery.reconnect === 'forgotten' &&
+      topology.nodes.some((node) => isUp(node) && node.suspectedBy.length > 0)) ||
+    rivals.some(({ losesData }) => losesData) ||
+    outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
+    outages.some((outage) => writesAtRisk(topology, outage) !== undefined) ||
+    rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
+  );
+}
+
+/** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */
+export function fixLine(topology: Topology, { outages }: Recovery): string {
+  const views = distinctViews(viewsOf(topology)).filter((view) => !isAlone({ view }));
+  const forgotten = topology.nodes.filter(
+    (node) =>
+      (keysOf(node) > 0 || (isUp(node) && node.slotCount > 0)) &&
+      views.some((view) => {
+        const line = lineIn(view, node.id);
+        return (
+          line === undefined || (node.slotCount > 0 && line.slots.length === 0 && line.masterId === undefined)
+        );
+      }),
+  );
+  const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
+  return `trib fix ${seedsOf(topology, forgotten)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
+}
+
+/** Advises `trib fix` if it would run. */
+export function fixRemedy(topology: Topology, recovery: Recovery, text: string): Remedy {
+  const command = fixCommand(topology, recovery);
+  return command === undefined ? checkAgain(topology) : { action: 'run', text, command };
+}
+
+/** Shards whose best data may be on the disk of a node that is down. `trib fix` gives it up only as a last resort. */
+export function lastResorts(topology: Topology, { outages }: Recovery): Outage[] {
+  return outages.filter(
+    (outage) => outage.decision.action === 'give-up' || writesAtRisk(topology, outage) !== undefined,
+  );
+}
+
+/** What `trib fix` discards of these shards. */
+export function lossesOf(topology: Topology, outages: readonly Outage[]): string[] {
+  const givenUp = outages.flatMap(({ decision, slots }) =>
+    decision.action === 'give-up' ? slots.ranges() : [],
+  );
+  return [
+    ...(givenUp.length === 0
+      ? []
+      : [`the keys of slots ${formatRanges(SlotSet.fromRanges(givenUp).ranges(), ',')}`]),
+    ...outages.flatMap((outage) => writesAtRisk(topology, outage) ?? []),
+  ];
+}
+
+/** The command repairs all shards, so it also names what the others lose. */
+export function lossyFix(topology: Topology, recovery: Recovery, text: string, loss: string): Remedy {
+  const discards = [loss, ...lossesOf(topology, recovery.outages)].join(', and ');
+  return { action: 'run', text, discards, command: `${fixLine(topology, recovery)} --allow-data-loss` };
+}
+
+export function keysLostByRehoming(topology: Topology, { outages }: Recovery, replica: ClusterNode): number {
+  return outages.some(({ copies }) => copies.includes(replica)) ? 0 : strandedKeys(topology, replica);
+}

@@ -1,0 +1,85 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { check, type Finding, fix, type TribEvent } from '../../src/index.ts';
+import { watch } from '../../src/operations/watch/run/watch.ts';
+import { type ClusterOptions, startCluster, startSentinel, type TestNode } from '../../src/testing/index.ts';
+import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
+
+async function started(options: ClusterOptions) {
+  const cluster = await startCluster(options);
+  onTestFinished(() => cluster.stop());
+  const owner = cluster.masterOf('key');
+  return { cluster, owner, other: cluster.masters.find((node) => node !== owner) as TestNode };
+}
+
+async function run(operation: AsyncGenerator<TribEvent>): Promise<TribEvent[]> {
+  const events: TribEvent[] = [];
+  for await (const event of operation) events.push(event);
+  return events;
+}
+
+async function problems(
+  options: Parameters<typeof check>[0],
+): Promise<Pick<Finding, 'severity' | 'message' | 'cure'>[]> {
+  return (await run(check(options)))
+    .flatMap((event) =>
+      event.type === 'checked' || event.type === 'group-checked' ? [...event.findings] : [],
+    )
+    .filter(({ severity }) => severity !== 'note');
+}
+
+async function watchedOnce(seed: TestNode): Promise<string[]> {
+  for await (const { findings } of watch({ seeds: [seed], intervalMs: 1000, checksFirst: true }))
+    return findings.filter(({ severity }) => severity !== 'note').map(({ message }) => message);
+  throw new Error('no state');
+}
+
+const paused = { severity: 'error', message: expect.stringContaining('holds writes: it is paused') };
+
+describeOn(allEngines, (engine) => {
+  it('check reports a paused master', async () => {
+    const { owner, other } = await started(on(engine));
+    await owner.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+    expect(await problems({ seeds: [other] })).toMatchObject([paused]);
+    await owner.call('CLIENT', 'UNPAUSE');
+    expect(await problems({ seeds: [other] })).toEqual([]);
+  });
+});
+
+it('check reports a paused master of Sentinels', async () => {
+  const group = await startSentinel();
+  onTestFinished(() => group.stop());
+  await group.master.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+  expect(await problems({ seeds: group.sentinels })).toContainEqual(expect.objectContaining(paused));
+  await group.master.call('CLIENT', 'UNPAUSE');
+});
+
+it('check finds a pause that INFO does not show', async () => {
+  const { owner, other } = await started({ version: 'redis-7.0' });
+  await owner.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
+  expect(await problems({ seeds: [other] })).toMatchObject([paused]);
+});
+
+it('the only state of watch --once has the open slot that check reports', async () => {
+  const { cluster, other } = await started({});
+  await cluster.openSlot('key', other);
+  const [found, watched] = await Promise.all([problems({ seeds: [other] }), watchedOnce(other)]);
+  expect(found).toHaveLength(2);
+  expect(watched).toEqual(found.map(({ message }) => message));
+});
+
+it('check advises --search-multiple-owners for keys that a promoted replica has of another slot', async () => {
+  const { cluster, owner, other } = await started({ replicas: 1 });
+  await owner.call('SET', 'key', 1);
+  await cluster.openSlot('key', other, { moved: ['key'] });
+  for (const node of [owner, other]) await node.call('CLUSTER', 'SETSLOT', 12539, 'STABLE');
+  const advice = { cure: expect.stringMatching(/trib fix \S+ --search-multiple-owners/) };
+  expect(await problems({ seeds: [owner], searchOwners: true })).toMatchObject([advice]);
+  const [heir] = cluster.replicasOf(other) as [TestNode];
+  await heir.call('CLUSTER', 'FAILOVER');
+  await until(async () => heir.role === 'master', 'the failover');
+  await cluster.ready();
+  expect(await problems({ seeds: [owner] })).toMatchObject([advice]);
+  await run(fix({ seeds: [owner], searchOwners: true }));
+  expect([await owner.call('GET', 'key'), await problems({ seeds: [owner] })]).toEqual(['1', []]);
+});
