@@ -1,4 +1,5 @@
 /** Merges the views of all nodes into one topology. Pure: the survey collects the views. */
+import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import {
@@ -70,7 +71,23 @@ export function withViews(topology: Topology, views: readonly NodeView[]): Topol
 function lineOf(id: string, own: NodeView | undefined, views: readonly NodeView[]): NodeLine | undefined {
   if (own !== undefined) return lineIn(own, id);
   const lines = distinctViews(views).flatMap((view) => lineIn(view, id) ?? []);
-  return lines.sort((a, b) => b.configEpoch - a.configEpoch)[0];
+  const [newest, ...others] = lines.sort((a, b) => b.configEpoch - a.configEpoch);
+  if (newest === undefined || newest.slots.length === 0) return newest;
+  // A failover takes the slots of a master without changing its epoch.
+  const emptied = others.find(
+    ({ configEpoch, slots }) => configEpoch === newest.configEpoch && slots.length === 0,
+  );
+  return emptied !== undefined && hasSuccessor(newest, views) ? emptied : newest;
+}
+
+/** True if a node that answers claims the same slots with a higher epoch. */
+function hasSuccessor({ slots, configEpoch }: NodeLine, views: readonly NodeView[]): boolean {
+  return views.some((view) => {
+    const own = lineIn(view, view.id);
+    return (
+      own !== undefined && own.configEpoch > configEpoch && formatRanges(own.slots) === formatRanges(slots)
+    );
+  });
 }
 
 function clusterNode(

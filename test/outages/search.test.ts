@@ -3,7 +3,7 @@ import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
 import { searchOutage } from './search.ts';
 
 describeOn(allEngines, (engine) => {
-  it.each(engine === 'bundled' ? [10, 12, 16, 35, 94, 779, 832] : [16])(
+  it.each(engine === 'bundled' ? [7, 12, 16, 25, 35, 73, 140] : [16])(
     'the advice of trib check brings the keys back (seed %i)',
     async (seed) => {
       const { violations, log } = await searchOutage(seed, on(engine).engine);
