@@ -52,6 +52,8 @@ export function downtimeOf(topology: Topology, node: ClusterNode): string | unde
     return `${nameOfNode(node)} has no replica, so its slots are unavailable while it restarts.`;
   const master = nodeById(topology, node.masterId ?? node.id);
   if (master === undefined || master.slotCount === 0) return undefined;
+  if (master.view?.settings === undefined && master.view?.info?.has('min_slaves_good_slaves') === true)
+    return `The shard of ${nameOfNode(master)} may refuse writes while one of its nodes restarts: it has min-replicas-to-write, and denies CONFIG GET.`;
   const needed = Number(master.view?.settings?.get('min-replicas-to-write') ?? 0);
   if (needed < replicasOf(topology, master.id).length) return undefined;
   return `The shard of ${nameOfNode(master)} refuses writes while one of its nodes restarts: min-replicas-to-write is ${needed}.`;

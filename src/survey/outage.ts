@@ -1,6 +1,6 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
 
-import { ifFailed } from '../client/command.ts';
+import { ifFailed, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
@@ -10,7 +10,7 @@ import { messageOf, TribError, type TribErrorOptions } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
-import { parseNodes } from '../protocol/text/nodes.ts';
+import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
 import {
   isBusy,
   isLoading,
@@ -44,8 +44,10 @@ export function refusalIn(reply: string): Refusal | undefined {
   return isUnavailable(reply) ? 'stale' : undefined;
 }
 
-/** What the failure of a query tells about a node. */
+/** What the failure of a query tells about a node. Rethrows a bug of trib, which must not pass for a dead node. */
 export function silenceOf(address: Address, error: unknown): Silence {
+  if (!(error instanceof TribError || error instanceof ReplyError || error instanceof NodesTextError))
+    throw error;
   const reason = messageOf(error);
   if (error instanceof NodeRefuses)
     return { address, reason, refusal: error.refusal, loadedPercent: error.loadedPercent };
