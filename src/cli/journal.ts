@@ -10,6 +10,7 @@ import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { expectSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
@@ -71,8 +72,9 @@ export class Journal {
   remove(file: string): void {
     try {
       this.forget(file);
-    } catch {
+    } catch (error) {
       // `trib resume` compares each plan with the cluster.
+      if (!(error instanceof TribError)) throw error;
     }
   }
 
@@ -91,6 +93,11 @@ export class Journal {
       .sort()
       .reverse()
       .flatMap((file) => (isUnderWay(file) ? [] : (readable(file) ?? [])));
+  }
+
+  /** Files that are damaged, or that another version has written. */
+  unreadable(): string[] {
+    return this.#files().filter((file) => !isUnderWay(file) && readable(file) === undefined);
   }
 
   /** Other unfinished plans for the same cluster. */
@@ -120,7 +127,8 @@ export class Journal {
       return readdirSync(dir)
         .filter((name) => name.endsWith('.json'))
         .map((name) => join(dir, name));
-    } catch {
+    } catch (error) {
+      expectSystemError(error);
       return [];
     }
   }
@@ -130,7 +138,8 @@ function defaultStateFolder(): string | undefined {
   try {
     const home = homedir();
     return home === '' ? undefined : join(home, '.local', 'state');
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     // HOME is not set, and the user ID is not in the password file.
     return undefined;
   }
@@ -152,7 +161,8 @@ function readable(file: string): Unfinished | undefined {
       begunMs: begunMsOf(basename(file)),
       otherSlots: tryParseJson(text, v.object({ otherSlots: v.array(v.string()) }))?.otherSlots,
     };
-  } catch {
+  } catch (error) {
+    if (!(error instanceof TribError)) expectSystemError(error);
     return undefined;
   }
 }

@@ -2,7 +2,9 @@
  * Handles keys on the terminal of a running move: p pauses and continues, + and - change the rate, > and < the
  * maximum pause. The terminal is in raw mode meanwhile, so Ctrl-C and similar keys are turned into signals here.
  */
+
 import { systemClock, type Timer } from '../core/clock.ts';
+import { expectSystemError } from '../core/expected-errors.ts';
 import { isInForeground } from '../core/platform.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { notesForServers, pacedSteps } from '../runtime/jobs/job.ts';
@@ -114,7 +116,8 @@ function setRaw(isRaw: boolean): boolean {
   try {
     process.stdin.setRawMode(isRaw);
     return true;
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return false;
   }
 }

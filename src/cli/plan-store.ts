@@ -1,8 +1,10 @@
 /** Writes plans to disk atomically; never overwrites other files. */
+
 import { readdirSync, rmSync } from 'node:fs';
 import { rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { messageOf, TribError } from '../core/errors.ts';
+import { expectSystemError, ifSystemError } from '../core/expected-errors.ts';
 import { startIdOf } from '../core/platform.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
@@ -29,7 +31,7 @@ export async function writeWhole(file: string, text: string): Promise<void> {
     await writeFile(part, text, { mode: 0o600, flag: 'wx' });
     await rename(part, file);
   } catch (error) {
-    await rm(part, { force: true }).catch(() => {});
+    await rm(part, { force: true }).catch(ifSystemError(undefined));
     throw error;
   }
 }
@@ -42,13 +44,14 @@ export function removeParts(dir: string, concerns: (name: string) => boolean = (
       const isLeft = pid === process.pid || startIdOf(pid) === undefined;
       if (!Number.isNaN(pid) && concerns(name) && isLeft) rmSync(join(dir, name), { force: true });
     }
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     // Partial files that cannot be removed are harmless.
   }
 }
 
 async function refuseOtherFile(file: string): Promise<void> {
-  const stats = await stat(file).catch(() => undefined);
+  const stats = await stat(file).catch(ifSystemError(undefined));
   if (stats === undefined || stats.isDirectory()) return;
   // The rename would replace a device or a pipe, too.
   if (stats.isFile() && (stats.size === 0 || (await holdsPlan(file)))) return;
@@ -59,7 +62,8 @@ async function holdsPlan(file: string): Promise<boolean> {
   try {
     parsePlan(await readNamedFile(resolve(file), { mayBePlan: true }));
     return true;
-  } catch {
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
     return false;
   }
 }

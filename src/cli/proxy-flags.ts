@@ -12,8 +12,9 @@ export function proxyOf(flag: string, text: string | undefined): SocksProxy | un
       const { host, port, credentials } = parseEndpoint(`redis://${login ?? ''}${place}`);
       return { host, port, ...credentials };
     }
-  } catch {
+  } catch (error) {
     // Reported below.
+    if (!(error instanceof TribError)) throw error;
   }
   throw new TribError(
     'usage',

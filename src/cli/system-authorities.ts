@@ -2,9 +2,11 @@
  * Reads the certificate authorities that the system trusts, so that --tls accepts the same certificates as redis-cli.
  * Like OpenSSL, uses SSL_CERT_FILE and SSL_CERT_DIR, or the default paths of the distributions.
  */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { ifSystemError } from '../core/expected-errors.ts';
 
 /** Debian and Alpine, Fedora and RHEL, openSUSE, macOS and the BSDs. */
 const usualFiles = [
@@ -32,7 +34,7 @@ export async function systemAuthorities(env: NodeJS.ProcessEnv): Promise<Buffer[
 async function filesIn(folders: readonly string[]): Promise<string[]> {
   const names = await Promise.all(
     folders.map(async (folder) => {
-      const entries = await readdir(folder).catch(() => []);
+      const entries = await readdir(folder).catch(ifSystemError([]));
       return entries.filter((name) => hashedName.test(name)).map((name) => join(folder, name));
     }),
   );
@@ -41,7 +43,7 @@ async function filesIn(folders: readonly string[]): Promise<string[]> {
 
 /** Ignores unreadable files, as OpenSSL does. */
 function textOf(file: string): Promise<string> {
-  return readFile(file, 'latin1').catch(() => '');
+  return readFile(file, 'latin1').catch(ifSystemError(''));
 }
 
 /** Normalises the certificates, so that duplicates compare equal. */

@@ -1,9 +1,11 @@
 /** TLS flags, with the names of redis-cli; reads the certificate files. */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { messageOf, TribError } from '../core/errors.ts';
+import { ifSystemError } from '../core/expected-errors.ts';
 
 /** Values of `tlsFlags`. */
 export interface TlsFlags {
@@ -99,7 +101,7 @@ async function authoritiesOf(
       throw new TribError('usage', `Cannot read the folder of --cacertdir: ${messageOf(error)}`);
     });
     const texts = await Promise.all(
-      names.map((name) => readFile(join(cacertdir, name)).catch(() => undefined)),
+      names.map((name) => readFile(join(cacertdir, name)).catch(ifSystemError(undefined))),
     );
     const found = texts.filter((text) => text !== undefined && holdsCertificate(text));
     if (found.length === 0) throw new TribError('usage', `${cacertdir} contains no PEM certificates.`);

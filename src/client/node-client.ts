@@ -313,7 +313,9 @@ export class NodeClient {
     const connection = await this.#openProven(this.address, timeoutMs).catch((error: unknown) => {
       const other = error instanceof OtherServer ? this.#proof?.otherAddress : undefined;
       if (other === undefined) throw error;
-      return this.#openProven(other, timeoutMs).catch(() => Promise.reject(error));
+      return this.#openProven(other, timeoutMs).catch((second: unknown) =>
+        Promise.reject(second instanceof TribError ? error : second),
+      );
     });
     if (database !== 0) await this.#select(connection, database, timeoutMs);
     if (noTouch) await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);

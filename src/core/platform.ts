@@ -2,8 +2,10 @@
  * What differs between operating systems and file systems: the start times of processes, the foreground of a
  * terminal, syncing folders and hard links.
  */
+
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, copyFileSync, fsyncSync, linkSync, openSync, readFileSync } from 'node:fs';
+import { expectSystemError } from './expected-errors.ts';
 
 /** The parts of the system that tests replace to simulate another one. */
 export interface System {
@@ -74,7 +76,8 @@ export function isInForeground(system = thisSystem): boolean {
         ? [statFields(process.pid)[2], statFields(process.pid)[5]]
         : system.ps('pgid=,tpgid=', process.pid).split(/\s+/);
     return group !== undefined && group === foreground;
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return false;
   }
 }

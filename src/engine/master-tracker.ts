@@ -2,7 +2,9 @@
  * Follows failovers while a plan runs. Before a step begins and after it has failed, checks that each master in it is
  * still a master. After a failover the step continues with the promoted replica; during an election it waits.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { delay } from '../core/clock.ts';
@@ -50,7 +52,7 @@ export class MasterTracker implements Failovers {
     const { clock, signal, joinTimeoutMs } = context;
     const startMs = clock.monotonicMs();
     for (;;) {
-      const next = await this.follow(step, context).catch(() => step);
+      const next = await this.follow(step, context).catch(ifFailed(step));
       if (!isDeepStrictEqual(next, step)) return next;
       // A master that was cut off does not know yet that it has been replaced.
       const isReplaced = await this.#isReplaced(step);
@@ -129,7 +131,7 @@ export class MasterTracker implements Failovers {
   /** Empty if the node does not answer. */
   async #fetchNodes(node: NodeRef): Promise<NodeLine[]> {
     const asking = this.#pool.at(node).call(clusterNodes, { timeoutMs: answerTimeoutMs });
-    return parseNodes(String(await asking.catch(() => '')));
+    return parseNodes(String(await asking.catch(ifFailed(''))));
   }
 
   #report({ former, master }: Succession, { emit }: StepContext): void {

@@ -1,4 +1,5 @@
 /** Waits, before the preflight is judged, for replicas that are about to be in sync, as right after `add-node`. */
+import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
@@ -116,8 +117,5 @@ function askInfo(node: ClusterNode, pool: ClientPool): Promise<InfoFields> {
   return pool
     .at(node)
     .call(['INFO', 'replication'])
-    .then(
-      (reply) => parseInfo(String(reply)),
-      () => new Map(),
-    );
+    .then((reply) => parseInfo(String(reply)), ifFailed(new Map()));
 }

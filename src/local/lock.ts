@@ -2,10 +2,12 @@
  * Lets one `trib up` or `trib down` at a time work in a folder. Each creates a file that names its process and then
  * looks for others, so at least one of two sees the other. The file of a killed process does not count.
  */
+
 import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { expectSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 
 const pauseMs = 50;
@@ -53,7 +55,8 @@ export function removeIfEmpty(dir: string): void {
 function ignoringErrors<Result>(action: () => Result): Result | undefined {
   try {
     return action();
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return undefined;
   }
 }

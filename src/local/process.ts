@@ -2,6 +2,7 @@
  * Starts and stops the processes of a local cluster. Identifies them by pid and start time, because they outlive this
  * program and systems reuse pids.
  */
+
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -11,6 +12,7 @@ import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { expectSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { childEnvironment } from './child-environment.ts';
@@ -122,7 +124,8 @@ export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals)
     if (!isRunning(node)) continue;
     try {
       process.kill(node.pid, signal);
-    } catch {
+    } catch (error) {
+      expectSystemError(error);
       // The process has ended in the meantime.
     }
   }
@@ -204,7 +207,8 @@ function lastLogLines(dir: string): string {
   try {
     const lines = readFileSync(join(dir, LOG_FILE), 'utf8').trim().split('\n');
     return lines.slice(-3).join(' | ') || 'it logged nothing';
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return 'it has no log';
   }
 }

@@ -10,6 +10,8 @@ import { planRecovery, type Recovery, strandedKeys, writesAtRisk } from '../clus
 import { type ClusterNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan, Step } from './plan.ts';
+import { kindOf } from './steps/kinds.ts';
+import type { Discard } from './steps/step-kind.ts';
 
 export interface DataLoss {
   readonly step: Step;
@@ -23,70 +25,37 @@ export interface DataLoss {
 
 type Loss = Omit<DataLoss, 'step'>;
 
-const discarding = [
-  'failover',
-  'adopt',
-  'take-slots',
-  'assign-slots',
-  'reset',
-  'replicate',
-  'take-over',
-  'meet',
-  'join',
-  'reconnect',
-] as const;
-
-type DiscardingStep = Extract<Step, { readonly kind: (typeof discarding)[number] }>;
-
-function isDiscarding(step: Step): step is DiscardingStep {
-  return discarding.some((kind) => kind === step.kind);
-}
-
 /** The nodes of a new cluster are empty. */
 export function mayDiscardKeys({ operation, steps }: Plan): boolean {
-  return operation !== 'create' && steps.some(isDiscarding);
+  return operation !== 'create' && steps.some((step) => kindOf(step).discards(step).length > 0);
 }
 
 /** One entry for each node that loses keys, with the first step that causes it. */
 export function findDataLoss(plan: Plan, topology: Topology): DataLoss[] {
   const recovery = planRecovery(topology);
   const byNode = new Map<string, DataLoss>();
-  for (const step of plan.steps.filter(isDiscarding))
-    for (const loss of lossesOf(step, plan, topology, recovery))
+  for (const step of plan.steps)
+    for (const loss of kindOf(step)
+      .discards(step)
+      .flatMap((way) => lossesOf(way, plan, topology, recovery)))
       if (loss.keys !== 0 && !byNode.has(loss.node.id)) byNode.set(loss.node.id, { step, ...loss });
   return [...byNode.values()];
 }
 
-function lossesOf(
-  step: DiscardingStep,
-  { operation, steps }: Plan,
-  topology: Topology,
-  recovery: Recovery,
-): Loss[] {
-  switch (step.kind) {
-    case 'failover':
-      // A master hands over only to a replica that has all its writes.
-      if (step.way === 'manual') return [];
+function lossesOf(way: Discard, { operation, steps }: Plan, topology: Topology, recovery: Recovery): Loss[] {
+  switch (way.by) {
+    case 'promotion':
+      if (way.isHandedOver) return [];
+      return [...byPromotion(way.id, topology, recovery), ...byAge(way.id, operation, topology, recovery)];
+    case 'assignment':
       return [
-        ...byPromotion(step.replica.id, topology, recovery),
-        ...byAge(step.replica.id, operation, topology, recovery),
+        ...byAssignment(way.id, SlotSet.fromRanges(way.slots), recovery),
+        ...(way.isCopy ? byAge(way.id, operation, topology, recovery) : []),
       ];
-    case 'adopt':
-      return [
-        ...byAssignment(step.node.id, SlotSet.fromRanges(step.slots), recovery),
-        ...byAge(step.node.id, operation, topology, recovery),
-      ];
-    case 'take-slots':
-    case 'assign-slots':
-      return byAssignment(step.node.id, SlotSet.fromRanges(step.slots), recovery);
-    case 'reset':
-    case 'replicate':
-    case 'take-over':
-      return byOverwriting(step.node.id, steps, topology, recovery);
-    case 'meet':
-    case 'join':
-    case 'reconnect':
-      return byMeeting(step.kind === 'reconnect', recovery);
+    case 'overwriting':
+      return byOverwriting(way.id, steps, topology, recovery);
+    case 'meeting':
+      return byMeeting(way.reconnects, recovery);
   }
 }
 
@@ -169,9 +138,9 @@ function byOverwriting(
   if (node?.role !== 'replica') return [];
   const outage = outages.find(({ copies }) => copies.includes(node));
   if (outage === undefined) return [{ node, keys: strandedKeys(topology, node) }];
-  const overwritten = steps.flatMap((step) =>
-    step.kind === 'reset' || step.kind === 'replicate' || step.kind === 'take-over' ? [step.node.id] : [],
-  );
+  const overwritten = steps
+    .flatMap((step) => kindOf(step).discards(step))
+    .flatMap((way) => (way.by === 'overwriting' ? [way.id] : []));
   const remaining = outage.copies.filter((copy) => !overwritten.includes(copy.id));
   return [{ node, keys: Math.min(keysOf(node), ...remaining.map((copy) => keysLost(copy, node))) }];
 }

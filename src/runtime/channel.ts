@@ -1,4 +1,5 @@
 /** Connects concurrent tasks with one consumer: tasks emit events, and one loop consumes them in order of arrival. */
+import { outcomeIgnored } from '../core/expected-errors.ts';
 
 /** Runs `task` and yields the events that it emits. Returns its result or throws its error. */
 export async function* channel<Event, Result>(
@@ -15,7 +16,7 @@ export async function* channel<Event, Result>(
     wake();
   });
   // An error must not count as unhandled while events before it are still being consumed.
-  running.catch(() => {});
+  void outcomeIgnored(running);
   for (;;) {
     const events = waiting;
     waiting = [];

@@ -104,7 +104,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
 }
 
 /** True for a replica that has only what it loaded from its disk. */
-function isOfUnknownAge({ view }: Server): boolean {
+export function isOfUnknownAge({ view }: Server): boolean {
   return view?.linkUp === false && view.linkDownSeconds === -1;
 }
 

@@ -12,6 +12,7 @@ import { ClientPool } from '../client/pool.ts';
 import { knownAddresses } from '../cluster/merge.ts';
 import { announcedBy, lineIn, type NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
+import { ifSystemError } from '../core/expected-errors.ts';
 import { type Address, formatAddress, isLoopback, sameAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 
@@ -84,7 +85,7 @@ async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView)
 export async function ipsOf({ options }: ClientPool, host: string): Promise<string[]> {
   if (isIP(host) !== 0) return [host];
   if (host === '' || options.proxy !== undefined) return [];
-  const found = await lookup(host, { all: true }).catch(() => []);
+  const found = await lookup(host, { all: true }).catch(ifSystemError([]));
   return found.map(({ address }) => address);
 }
 

@@ -29,6 +29,17 @@ describe('source files', () => {
     );
   });
 
+  it('of the administrator discard only the errors that they expect', () => {
+    const catchAll = /\.catch\(\s*\(\)|\bcatch \{/;
+    const violations = sources.filter(
+      ({ name, text }) => !/^src.(?:node|testing)\b/.test(name) && catchAll.test(text),
+    );
+    expect(
+      violations.map(({ name }) => name),
+      'Use ifFailed or ifSystemError',
+    ).toEqual([]);
+  });
+
   it('have at most 450 lines', () => {
     const long = sources.filter(({ text }) => text.split('\n').length > 450);
     expect(long.map(({ name }) => name)).toEqual([]);

@@ -1,5 +1,5 @@
 /** Queries what the preflight needs to know about one server. Only reads. */
-import { type Reply, ReplyError } from '../../client/command.ts';
+import { type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
@@ -20,6 +20,8 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
     askSettings(client, [...writeSettings, ...requestLimitSettings, allowMigration]),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
+  // Without it, the server would pass for one that has no keys and no limit.
+  if (text instanceof ReplyError) throw refusal(client.address, ['INFO'], text);
   const info = parseInfo(`${text}\n${stats}`);
   const { major } = versionOf(info);
   const { host, port } = client.address;

@@ -1,4 +1,5 @@
 /** Looks for the keys that no replica was known to have when their master failed. Only reads. */
+import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -43,7 +44,7 @@ export async function findMissing(
       const commands = [...(isAsking ? [['ASKING']] : []), ['EXISTS', key]];
       return (await pool.at(node).in(database).pipeline(commands)).at(-1);
     });
-    return (await asking.catch(() => undefined)) === 0;
+    return (await asking.catch(ifFailed(undefined))) === 0;
   };
   const keys = batches.flatMap(({ database, keys: own = [] }) =>
     own.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),

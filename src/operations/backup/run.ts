@@ -5,6 +5,7 @@
  * Keys of a slot that moves during the backup could be missing from both files. So a backup requires that no slots
  * move, and checks this again at the end.
  */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import { type Finding, findProblems } from '../../cluster/health.ts';
@@ -12,6 +13,7 @@ import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts
 import type { Clock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import {
   type BackupFile,
@@ -103,7 +105,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       // The consumer stopped reading events.
       if (!isSettled) {
         stop.abort();
-        await saving?.catch(() => {});
+        await outcomeIgnored(saving);
         await folder.abandon();
       }
     }

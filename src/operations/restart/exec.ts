@@ -2,11 +2,13 @@
  * Runs the command of --exec. It has a session of its own and writes to a file, not a pipe, so that neither Ctrl-C nor the
  * end of trib stops it between the stop and the start of a node.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Journal } from '../../cli/journal.ts';
 import type { RestartFlags } from '../../cli/restart-flags.ts';
 import { TribError } from '../../core/errors.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
 import type { NodeToRestart, RestartMeans } from '../../runtime/restarts.ts';
 import { OutputTail } from './output-tail.ts';
@@ -68,7 +70,8 @@ function terminate(child: ChildProcess): void {
   child.unref();
   try {
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGTERM');
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     // Windows has no process groups.
     child.on('error', () => {}).kill();
   }

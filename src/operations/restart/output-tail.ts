@@ -1,8 +1,10 @@
 /** Keeps the end of a command's output in a temporary file without a name. */
+
 import { randomUUID } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { expectSystemError } from '../../core/expected-errors.ts';
 
 const keptBytes = 4096;
 const keptLines = 10;
@@ -50,7 +52,8 @@ function openNameless(): number | undefined {
     const file = openSync(path, 'ax+', 0o600);
     unlinkSync(path);
     return file;
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return undefined;
   }
 }

@@ -2,6 +2,7 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { expectSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import { quoted } from '../../core/shell-words.ts';
@@ -50,7 +51,8 @@ export class PendingFiles implements PendingRestarts {
     if (this.#dir === undefined) return undefined;
     try {
       return use(join(this.#dir, `${nodeId}.restarting`));
-    } catch {
+    } catch (error) {
+      expectSystemError(error);
       return undefined;
     }
   }

@@ -12,6 +12,7 @@ import type { RestartFlags } from '../../cli/restart-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { OpenSession, Session } from '../../cli/session.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
+import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
@@ -43,6 +44,10 @@ export async function runResume(
   const seeds = words.length === 0 ? [] : seedsOf(words);
   const session = await openSession(seeds);
   const all = journal.unfinished();
+  for (const file of journal.unreadable())
+    session.writeError(
+      `Skipping ${file}, which this trib cannot read as a plan. For the reason: trib apply ${shellWord(file)} --dry-run\n`,
+    );
   const found =
     seeds.length === 0 ? await besideTheirClusters(all, session) : await ofCluster(all, seeds, session);
   if (flags.forget) {
@@ -182,7 +187,7 @@ async function besideTheirClusters(plans: readonly Unfinished[], session: Sessio
   return Promise.all(
     plans.map(async (entry) => {
       const nodes = nodesInPlan(entry.plan);
-      const topology = await topologyOf(addressesIn(entry.plan), session).catch(() => undefined);
+      const topology = await topologyOf(addressesIn(entry.plan), session).catch(ifFailed(undefined));
       const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
       return beside(entry, isSame ? topology : undefined);
     }),

@@ -1,7 +1,9 @@
 /** Reads the flag --engine of `trib up`. */
+
 import { accessSync, constants, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { TribError } from '../../core/errors.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
 import type { UpRequest } from './run.ts';
 
 /** Throws a TribError ("usage"). */
@@ -23,7 +25,8 @@ function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return false;
   }
 }

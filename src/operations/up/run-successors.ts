@@ -3,7 +3,7 @@
  * keep its role, and its replicas would copy its empty data set.
  */
 
-import { ReplyError } from '../../client/command.ts';
+import { ReplyError, refusal } from '../../client/command.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import {
   allAgreeAboutSlots,
@@ -19,6 +19,7 @@ import { withTools } from '../../engine/with-tools.ts';
 import { isRunning } from '../../local/process.ts';
 import { addressOf, type LocalCluster } from '../../local/state.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { isMasterAlready } from '../../protocol/text/server-replies.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
@@ -87,6 +88,7 @@ async function* promoteOne(
     const [reply] = await pool.at(best).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
     const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
     if (!(reply instanceof ReplyError)) yield { type: 'note', severity: 'note', message };
+    else if (!isMasterAlready(reply.message)) throw refusal(best.address, ['CLUSTER', 'FAILOVER'], reply);
     return;
   }
 }

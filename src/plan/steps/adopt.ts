@@ -40,7 +40,7 @@ export const adoptKind: StepKind<Adopt> = {
     ),
   routes: none,
   changes: ({ node }) => [node.id],
-  discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
+  discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots, isCopy: true }],
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',

@@ -7,7 +7,7 @@ import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } f
  * "manual": with the master's cooperation, without losing writes; "force": without the master; "takeover": without a
  * vote too.
  */
-export const failoverWays = ['manual', 'force', 'takeover'] as const;
+const failoverWays = ['manual', 'force', 'takeover'] as const;
 export type FailoverWay = (typeof failoverWays)[number];
 
 export interface Failover {

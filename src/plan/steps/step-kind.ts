@@ -79,7 +79,7 @@ export interface End extends Peer {
   readonly externalId?: string | undefined;
 }
 
-export interface StepRoute {
+interface StepRoute {
   /** "either engine": the preflight chooses between "migrate" and "atomic". */
   readonly way: Way | 'either engine';
   /** Undefined for files. */
@@ -90,8 +90,13 @@ export interface StepRoute {
 export type Discard =
   /** The rest of its shard copies the node. A master that hands over waits until the node has all its writes. */
   | { readonly by: 'promotion'; readonly id: string; readonly isHandedOver: boolean }
-  /** Other nodes delete their keys of the slots. */
-  | { readonly by: 'assignment'; readonly id: string; readonly slots: readonly SlotRange[] }
+  /** Other nodes delete their keys of the slots. `isCopy`: the node takes them as a copy of their master. */
+  | {
+      readonly by: 'assignment';
+      readonly id: string;
+      readonly slots: readonly SlotRange[];
+      readonly isCopy?: true;
+    }
   /** The node deletes its data. */
   | { readonly by: 'overwriting'; readonly id: string }
   /** Nodes learn of each other's slots. `reconnects`: replicas also find their masters again. */

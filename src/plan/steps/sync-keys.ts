@@ -7,7 +7,7 @@ import { integer } from '../../core/schema.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { idsOf, type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
-export const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
+const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
 
 export const defaultCutoverTimeoutMs = 10_000;
 

@@ -139,12 +139,8 @@ function isPort(port: number): boolean {
 }
 
 function parseUrl(word: string): Endpoint {
-  let url: URL;
-  try {
-    url = new URL(word);
-  } catch {
-    throw new TribError('usage', `"${withoutSecrets(word)}" is not a redis:// URL.`);
-  }
+  if (!URL.canParse(word)) throw new TribError('usage', `"${withoutSecrets(word)}" is not a redis:// URL.`);
+  const url = new URL(word);
   if (!schemes.includes(url.protocol)) {
     throw new TribError('usage', `Addresses that start with ${url.protocol}// are not supported.`, {
       hint: 'Write host:port, or redis://[[user]:password@]host[:port], or rediss:// for TLS.',
@@ -169,7 +165,8 @@ function parseUrl(word: string): Endpoint {
 function decode(text: string): string {
   try {
     return decodeURIComponent(text);
-  } catch {
+  } catch (error) {
+    if (!(error instanceof URIError)) throw error;
     return text;
   }
 }

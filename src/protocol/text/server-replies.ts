@@ -271,6 +271,11 @@ export function pausesWritesAlone(version: ServerVersion): boolean {
   return hasTrait(version, 'pauses-writes');
 }
 
+/** CLUSTER CANCELSLOTMIGRATIONS after the last migration has ended, and perhaps made its source a replica. */
+export function hasNothingToCancel(message: string): boolean {
+  return /No migrations ongoing|only be used on primary nodes/i.test(message) || isLoading(message);
+}
+
 /** The reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
 export function isFailoverInProgress(message: string): boolean {
   return message.startsWith('INPROG');

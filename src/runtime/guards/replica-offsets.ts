@@ -2,6 +2,7 @@
  * Finds out how much of a master's writes its replicas have. Asks the replicas themselves: they acknowledge to their
  * master only once a second, and WAIT covers only the writes of its own connection.
  */
+import { ifFailed } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { within } from '../../core/clock.ts';
@@ -61,10 +62,7 @@ export class ReplicaOffsets {
     replica.info = await this.#pool
       .at(replica)
       .call(['INFO', 'replication'])
-      .then(
-        (reply) => parseInfo(String(reply)),
-        () => undefined,
-      );
+      .then((reply) => parseInfo(String(reply)), ifFailed(undefined));
     replica.isAsked = false;
   }
 }

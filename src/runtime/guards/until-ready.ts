@@ -16,7 +16,7 @@ export async function untilTargetServes(
 ): Promise<void> {
   const name = formatAddress(target.address);
   const isDown = async (client: NodeClient): Promise<boolean> =>
-    String(await client.pipeline([['CLUSTER', 'INFO']], { repeatable: true })).includes('cluster_state:fail');
+    String(await client.demand(['CLUSTER', 'INFO'], { repeatable: true })).includes('cluster_state:fail');
   await poll(
     context,
     async () => {

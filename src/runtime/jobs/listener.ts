@@ -2,6 +2,7 @@
  * Announces a running job to its cluster: subscribes to a Pub/Sub channel on every master and answers questions
  * there. Runs in the background and never fails. If the user may not access the channel, the job stays unannounced.
  */
+import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
@@ -79,9 +80,6 @@ export class JobListener {
     const [oldest = ''] = this.#answered;
     if (this.#answered.size > maxRemembered) this.#answered.delete(oldest);
     const command = ['PUBLISH', question.answerTo, encodeAnswer(this.#answer(question))];
-    this.#pool
-      .at(node)
-      .call(command, { timeoutMs })
-      .catch(() => {});
+    this.#pool.at(node).call(command, { timeoutMs }).catch(ifFailed(null));
   }
 }

@@ -4,6 +4,7 @@
  * Half-moved slots alone prove nothing, since the tool may have died. There must also be a client whose last commands
  * belong to a move, and which continues with them or changes the slots during the check.
  */
+import { ifFailed } from '../../client/command.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
@@ -40,7 +41,7 @@ export async function findMovers(
     answeringMasters(topology).map(async (node) => {
       const open = new SlotSet(openSlotsOf(node).filter((slot) => !known.has(slot)));
       if (open.size === 0) return undefined;
-      return findMover(tools, node, open, known.size > 0).catch(() => undefined);
+      return findMover(tools, node, open, known.size > 0).catch(ifFailed(undefined));
     }),
   );
   return movers.filter((mover) => mover !== undefined);

@@ -3,6 +3,7 @@
  * answers there (listener.ts), so a killed process leaves nothing to clean up.
  */
 
+import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
@@ -71,7 +72,7 @@ export async function askJobs(
   const most = Math.max(0, ...counts);
   const node = nodes[counts.indexOf(most)];
   if (most === 0 || node === undefined) return [];
-  const answers = await exchange(pool, node, clock, most, change).catch((): Answer[] => []);
+  const answers = await exchange(pool, node, clock, most, change).catch(ifFailed([] as Answer[]));
   return answers.sort((a, b) => compareTexts(a.job.startedAt, b.job.startedAt));
 }
 
@@ -97,7 +98,7 @@ function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<num
       .at(node)
       .call(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs })
       .then((reply) => (Array.isArray(reply) ? Number(reply[1]) || 0 : 0))
-      .catch(() => 0)
+      .catch(ifFailed(0))
       .then((count) => {
         timer.cancel();
         resolve(count);

@@ -3,7 +3,7 @@
  * its result. Source: Redis cluster.c clusterHandleManualFailover.
  */
 
-import { type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { ifFailed, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
@@ -63,7 +63,7 @@ export async function takeOver(
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     // If the master dies, the cluster may elect this node.
-    const view = await askLoadedNode(context, node).catch(() => undefined);
+    const view = await askLoadedNode(context, node).catch(ifFailed(undefined));
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }

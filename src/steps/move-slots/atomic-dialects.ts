@@ -3,10 +3,10 @@
  * MIGRATESLOTS), Redis 8.4 on the target (CLUSTER MIGRATION IMPORT). Source: valkey cluster_migrateslots.c,
  * https://redis.io/commands/cluster-migration.
  */
-import type { Command } from '../../client/command.ts';
+import { type Command, ReplyError, refusal } from '../../client/command.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { ServerVersion } from '../../protocol/text/server-replies.ts';
+import { hasNothingToCancel, type ServerVersion } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { cancelOnBothEnds, type TaskEnds } from './atomic-tasks.ts';
 
@@ -36,7 +36,12 @@ const valkey: Dialect = {
     target.id,
   ],
   // Valkey cannot cancel a single migration: this cancels all that the source exports.
-  cancel: ({ source }) => source.pipeline([['CLUSTER', 'CANCELSLOTMIGRATIONS']], { repeatable: true }),
+  async cancel({ source }) {
+    const command = ['CLUSTER', 'CANCELSLOTMIGRATIONS'];
+    const [reply] = await source.pipeline([command], { repeatable: true });
+    if (reply instanceof ReplyError && !hasNothingToCancel(reply.message))
+      throw refusal(source.address, command, reply);
+  },
 };
 
 const redis: Dialect = {

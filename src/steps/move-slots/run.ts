@@ -5,6 +5,7 @@
 
 import { ConnectionLost } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
+import { outcomeIgnored } from '../../core/expected-errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { StepContext } from '../../runtime/context.ts';
@@ -110,7 +111,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
   } finally {
     stopWatching();
-    await cleared.catch(() => {});
+    await outcomeIgnored(cleared);
     closeEnds(ends);
   }
 }
@@ -125,7 +126,7 @@ async function beginClearing(
   if (decoy === undefined) return { cleared: Promise.resolve() };
   const cleared = clearStaleBits(ends, decoy, context);
   // Callers that await it get the error; without one it must not count as unhandled.
-  cleared.catch(() => {});
+  void outcomeIgnored(cleared);
   if (SlotSet.fromRanges(step.slots).has(decoy.slot)) await cleared;
   return { cleared };
 }

@@ -62,12 +62,10 @@ export async function openSlots(
         ...(await source.pipeline(questions, { repeatable: true })),
       ]
     : await sendUntilReplicated(source, [...migrating, ...questions]);
-  const refused = slots.filter((_, index) => replies[index] instanceof ReplyError);
-  if (refused.length > 0) {
-    // No client was redirected to the target for these slots, so it can stop importing them.
-    await target.pipeline(setStable(refused), { repeatable: true });
-    refuseAny(source, migrating, replies);
-  }
+  // No client was redirected to the target for the slots that the source refused, so it can stop importing them.
+  const closing = setStable(slots.filter((_, index) => replies[index] instanceof ReplyError));
+  if (closing.length > 0) refuseAny(target, closing, await target.pipeline(closing, { repeatable: true }));
+  refuseAny(source, migrating, replies);
   return replies.slice(slots.length);
 }
 
@@ -238,7 +236,7 @@ export async function notifyOthers(
     ends.others.map(async (other) => {
       try {
         if (await learnsOwner(other, ends, slots, context)) return;
-        await other.pipeline(commands, { timeoutMs: patienceWithOthersMs });
+        refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: patienceWithOthersMs }));
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         context.emit({ type: 'retrying', node: other.address, reason: error.message });

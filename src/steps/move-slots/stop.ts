@@ -1,4 +1,5 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
+import { ifFailed, ReplyError } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -13,9 +14,13 @@ import { demandAll, SetSlotNotReplicated, setSlots, setStable } from '../../tran
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
-  const open = await closeUntouched(step, error, context).catch(() => []);
-  if (open.length === 0) return error;
-  const state = `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: \`trib fix ${formatAddress(step.source.address)} --roll-back\``;
+  const open = await closeUntouched(step, error, context).catch(ifFailed(undefined));
+  if (open?.length === 0) return error;
+  const source = formatAddress(step.source.address);
+  const state =
+    open === undefined
+      ? `Slots may still be open; see \`trib check ${source}\``
+      : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: \`trib fix ${source} --roll-back\``;
   const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
   return new TribError(error.code, error.message, { hint, cause: error });
 }
@@ -42,7 +47,8 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
   const untold = giver.migrating
     .map(({ slot }) => slot)
     .filter((slot) => planned.has(slot) && taken.has(slot));
-  await source.pipeline(setSlots(untold, 'NODE', step.target.id));
+  const told = await source.pipeline(setSlots(untold, 'NODE', step.target.id));
+  const stillOpen = untold.filter((_, index) => told[index] instanceof ReplyError);
   const emptyOf = async (slots: readonly number[]): Promise<number[]> => {
     const counts = await countKeys(target, slots);
     return slots.filter((_, index) => counts[index] === 0);
@@ -63,5 +69,5 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
     ),
   );
   await demandAll(source, setStable(empty));
-  return open.filter((slot) => !empty.includes(slot));
+  return [...open.filter((slot) => !empty.includes(slot)), ...stillOpen].sort((a, b) => a - b);
 }

@@ -6,6 +6,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { expectSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { systemRandom } from '../../core/random.ts';
 import { integer, tryParseJson } from '../../core/schema.ts';
@@ -130,7 +131,8 @@ function readAll(dir: string | undefined) {
         const saved = tryParseJson(readFileSync(join(dir, name), 'utf8'), schema);
         return saved === undefined ? [] : [{ ...saved, name }];
       });
-  } catch {
+  } catch (error) {
+    expectSystemError(error);
     return [];
   }
 }

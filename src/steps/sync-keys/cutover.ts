@@ -5,7 +5,7 @@
 import { within } from '../../core/clock.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { countDifference } from './audit.ts';
@@ -29,6 +29,13 @@ export async function cutOver(
   const { source, target } = syncer.ends;
   const lock = new SourceLock(source);
   const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  const endPause = async (): Promise<void> => {
+    for (const { node, reason } of await lock.endPause())
+      if (source.shards.some(({ address }) => sameAddress(address, node)))
+        warn(
+          `Writes to ${formatAddress(node)} may wait for ${formatDuration(timeoutMs)} before they are refused. ${reason}`,
+        );
+  };
   // The cutover of other keys may have locked it.
   const staysLocked = syncer.cutover === undefined && (await syncer.patiently(() => lock.holds()));
   for (let rounds = 0; rounds < maxRounds; rounds++) {
@@ -77,13 +84,13 @@ export async function cutOver(
         `A master of the source still accepts writes. ${unlocked[0]?.reason ?? ''}`.trim(),
       );
   } catch (error) {
-    if (staysLocked) await lock.endPause();
+    if (staysLocked) await endPause();
     else warn(await giveUp(lock, syncer));
     throw error;
   }
   const stoppedMs = Math.round(clock.monotonicMs() - startMs);
   syncer.saveCutover('done');
-  await lock.endPause();
+  await endPause();
   for (const { node, reason } of unlocked)
     warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
   return stoppedMs;
@@ -98,5 +105,5 @@ export async function giveUp(lock: SourceLock, syncer: Syncer): Promise<string> 
     return `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
   }
   syncer.saveCutover(undefined);
-  return `${heading} It accepts writes again.`;
+  return `${heading} It accepts writes again${failures.length > 0 ? ' when its pause ends' : ''}.`;
 }

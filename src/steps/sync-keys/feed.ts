@@ -3,7 +3,7 @@
  * successor of its master.
  */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { readStream } from '../../client/replication-link.ts';
 import { delay } from '../../core/clock.ts';
@@ -122,7 +122,7 @@ export class Feed {
       const reply = await this.#source.pool
         .at(replica)
         .call(['INFO', 'replication'], { timeoutMs: replicaTimeoutMs })
-        .catch(() => '');
+        .catch(ifFailed(''));
       const info = parseInfo(String(reply));
       const { id, offset } = positionIn(info);
       const isInSync = info.get('master_link_status') === 'up' && id === shard.position.id;

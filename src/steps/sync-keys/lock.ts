@@ -5,7 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { changesToLock, changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { messageOf } from '../../core/errors.ts';
+import { TribError } from '../../core/errors.ts';
 import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -49,10 +49,10 @@ export class SourceLock {
   }
 
   /** The writes that have waited are now refused. */
-  async endPause(): Promise<void> {
+  endPause(): Promise<NodeFailure[]> {
     // A paused replica no longer sends its stream, so this comes last.
     const command = this.#letsScriptsWrite ? ['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'] : unpause;
-    await this.#onAll((client) => client.demand(command, options));
+    return this.#onAll((client) => client.demand(command, options));
   }
 
   /** Returns the number of nodes that were locked. `isPaused`: `pause` was called. */
@@ -62,7 +62,7 @@ export class SourceLock {
       const settings = await settingsOf(client);
       await configure(client, changesToRelease(settings));
       if (isLocked(settings)) released++;
-      if (isPaused || this.#letsScriptsWrite) await client.pipeline([unpause], options);
+      if (isPaused || this.#letsScriptsWrite) await client.demand(unpause, options);
     });
     return { released, failures };
   }
@@ -85,7 +85,10 @@ export class SourceLock {
           .catch((error: unknown) =>
             error instanceof ConnectionLost ? change(this.#clientAt(node)) : Promise.reject(error),
           )
-          .catch((error: unknown) => failures.push({ node: node.address, reason: messageOf(error) })),
+          .catch((error: unknown) => {
+            if (!(error instanceof TribError)) throw error;
+            failures.push({ node: node.address, reason: error.message });
+          }),
       ),
     );
     return failures;

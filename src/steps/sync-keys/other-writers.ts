@@ -1,4 +1,5 @@
 /** Finds out from the statistics of a data set whether clients have written to it between two runs of a sync. */
+import { ifFailed } from '../../client/command.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -31,7 +32,7 @@ export async function countWrites({ shards, pool }: DataSet): Promise<WriteCount
     }
     return [{ master: `${info.get('run_id')} ${position.id} ${formatRanges(slots)}`, calls }];
   };
-  return (await Promise.all(shards.map((shard) => countOn(shard).catch(() => [])))).flat();
+  return (await Promise.all(shards.map((shard) => countOn(shard).catch(ifFailed([]))))).flat();
 }
 
 export async function wasWrittenSince(earlier: readonly WriteCount[], data: DataSet): Promise<boolean> {

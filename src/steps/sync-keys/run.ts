@@ -1,6 +1,7 @@
 /** Copies a live data set to the cluster and follows its changes. Running it again continues from the checkpoint. */
 
 import { setMaxListeners } from 'node:events';
+import { ifFailed } from '../../client/command.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
@@ -159,7 +160,7 @@ class Sync {
 
   /** The account takes its count of the source from this report. */
   async #reportEnd(): Promise<void> {
-    const looking = this.#syncer.ends.source.look().catch(() => undefined);
+    const looking = this.#syncer.ends.source.look().catch(ifFailed(undefined));
     this.#report((await within(this.#context.clock, lastLookMs, looking)) !== undefined);
   }
 

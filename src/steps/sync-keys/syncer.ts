@@ -9,6 +9,7 @@
 import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { escapeControls } from '../../core/escape.ts';
+import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -183,7 +184,7 @@ export class Syncer {
       if (context.signal?.aborted === true) throw new Interrupted();
     } catch (error) {
       // No write of this round may arrive during the next one.
-      await copier.finish().catch(() => {});
+      await outcomeIgnored(copier.finish());
       changes.addOverdue(names.concat(this.#pass?.undo() ?? []));
       changes.functions ||= copiesFunctions;
       this.#large.distrust();

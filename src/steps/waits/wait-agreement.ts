@@ -73,7 +73,7 @@ async function queryRelevant(
       const views = await answer;
       return typeof views === 'string' ? Promise.reject(new Error(views)) : views;
     }),
-  ).catch(() => []);
+  ).catch((error: unknown) => (error instanceof AggregateError ? [] : Promise.reject(error)));
   const failed = new Set(
     first.flatMap(({ lines }) =>
       lines.filter(({ flags, slots }) => flags.includes('fail') && slots.length === 0).map(({ id }) => id),

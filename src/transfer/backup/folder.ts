@@ -2,11 +2,13 @@
  * Writes the folder of a backup. The folder must be empty, apart from files of a killed backup. Every file is written
  * with the suffix .part; at the end all are renamed, the manifest last. A failed backup leaves the folder as it was.
  */
+
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { ifSystemError } from '../../core/expected-errors.ts';
 import { codeOf, reasonOf } from '../../core/file-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { MANIFEST_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
@@ -112,8 +114,8 @@ export class BackupFolder {
   /** Deletes everything written. Never throws: the caller reports the original error. */
   async abandon(): Promise<void> {
     const names = this.#parts.flatMap((part) => [part, part.slice(0, -PART_SUFFIX.length)]);
-    await Promise.all(names.map((name) => rm(name, { force: true }).catch(() => {})));
-    await rm(join(this.dir, MAKER_FILE), { force: true }).catch(() => {});
+    await Promise.all(names.map((name) => rm(name, { force: true }).catch(ifSystemError(undefined))));
+    await rm(join(this.dir, MAKER_FILE), { force: true }).catch(ifSystemError(undefined));
     if (this.#made === undefined) return;
     // From the inside out, and only empty folders: other files must survive.
     for (let dir = this.dir; dir.startsWith(this.#made); dir = join(dir, '..')) {

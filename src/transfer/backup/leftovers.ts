@@ -2,10 +2,12 @@
  * Removes files that a killed backup left in its folder. While a backup runs, a file in the folder names its process,
  * so that another backup does not mistake its files for leftovers.
  */
+
 import { readFile, rm, stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import { MANIFEST_FILE, masterIdOfFile, NODES_FILE, PART_SUFFIX } from '../../plan/backup-manifest.ts';
 
@@ -49,7 +51,8 @@ async function hasMakerEnded(dir: string): Promise<boolean | undefined> {
     if (typeof maker !== 'object' || maker === null || !('host' in maker && 'pid' in maker)) return undefined;
     if (maker.host !== hostname()) return undefined;
     return !stillRuns(Number(maker.pid), 'startId' in maker ? String(maker.startId) : '');
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) expectSystemError(error);
     return undefined;
   }
 }

@@ -12,6 +12,7 @@ import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
+import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { infoDatabases, parseInfo } from '../../protocol/text/info.ts';
@@ -114,7 +115,7 @@ export class DataSet {
     this.#next ??= this.#running.then(() => {
       const looking = this.#look();
       this.#next = undefined;
-      this.#running = looking.catch(() => {});
+      this.#running = outcomeIgnored(looking);
       return looking;
     });
     return this.#next;

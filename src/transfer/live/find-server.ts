@@ -2,7 +2,7 @@
  * Finds the present master of a data set outside a cluster. Servers belong together if they share a replication
  * history; their addresses prove nothing.
  */
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import { type Peer, replicaAt } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
@@ -46,7 +46,7 @@ export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finde
   };
   return async (earlier) => {
     const [known] = earlier?.shards ?? [];
-    const still = known && (await askMaster(pool, known, false).catch(() => undefined));
+    const still = known && (await askMaster(pool, known, false).catch(ifFailed(undefined)));
     // A replica that leads the list decides: it may be promoted, or follow another master.
     const isSettled = still?.info.get('role') === 'master' && given[0]?.id === still.id;
     const master = isSettled ? still : await findAnew(earlier);
