@@ -28,7 +28,7 @@ export async function completePlan(
   // A resumed plan copies the libraries that are missing now.
   const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
-  const followers = await nodesToHold(newFollowers(given, topology), tools);
+  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), tools);
   const held = withShards(
     withHeldFollowers({ ...given, ...(listed.length > 0 && { listed }), options, steps }, followers),
     topology,
@@ -36,5 +36,10 @@ export async function completePlan(
   const facts = await inspector.inspect(held, topology);
   const plan = withCaches(withLibraries(facts), facts);
   // Additional steps need additional permissions.
-  return plan.steps.length === held.steps.length ? { ...facts, plan } : inspector.inspect(plan, topology);
+  return {
+    ...(plan.steps.length === held.steps.length
+      ? { ...facts, plan }
+      : await inspector.inspect(plan, topology)),
+    unheld,
+  };
 }

@@ -1,8 +1,16 @@
 /** Decides which replicas a failover on request may promote. Pure. */
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type Group, latestView, nameOf, type Server, type WatchedMaster, watchersOf } from './group.ts';
-import { candidatesIn, whyNotPromoted } from './servers.ts';
+import {
+  type Group,
+  latestView,
+  nameOf,
+  namesOf,
+  type Server,
+  type WatchedMaster,
+  watchersOf,
+} from './group.ts';
+import { candidatesIn, isOfUnknownAge, whyNotPromoted } from './servers.ts';
 
 /** Replicas that may be promoted. Throws a TribError ("unsafe"). */
 export function candidatesFor(
@@ -35,6 +43,21 @@ export function candidatesFor(
 export function contendersAmong(candidates: readonly Server[], chosen: Server | undefined): Server[] {
   const best = Math.min(...candidates.map(({ view }) => view?.priority ?? 0));
   return chosen === undefined ? candidates.filter(({ view }) => view?.priority === best) : [chosen];
+}
+
+/** Returns a warning if a contender has only loaded a file. Throws a TribError ("unsafe") unless that `isAllowed`. */
+export function judgeAge(
+  master: Server,
+  contenders: readonly Server[],
+  isAllowed: boolean,
+): string | undefined {
+  const old = contenders.filter(isOfUnknownAge);
+  if (old.length === 0) return undefined;
+  const message = `${namesOf(old)} has not been connected to ${nameOf(master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
+  if (isAllowed) return message;
+  throw new TribError('unsafe', message, {
+    hint: `Nothing was changed. Start ${nameOf(master)} with its data. To discard those writes, add --allow-data-loss.`,
+  });
 }
 
 /** The priorities that make Sentinels prefer a replica: they promote the one with the lowest above 0. */

@@ -1,6 +1,6 @@
 /** Sets cluster-replica-no-failover on nodes that replicate a master whose data they lack. */
 
-import type { Reply } from '../client/command.ts';
+import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -37,13 +37,14 @@ export async function replicaFailover(
 }
 
 /**
- * The nodes that could win an election with the offset of another shard: they run a server with this bug, have a
- * replication history, and do not have the setting yet. Skips nodes that do not answer or deny CONFIG.
+ * `held`: the nodes that could win an election with the offset of another shard. They run a server with this bug, have a
+ * replication history, and do not have the setting yet. `unheld`: those that would need it, but deny CONFIG. A node that
+ * does not answer cannot be elected.
  */
 export async function nodesToHold(
   nodes: readonly NodeRef[],
   { pool }: Pick<StepContext, 'pool'>,
-): Promise<NodeRef[]> {
+): Promise<{ readonly held: NodeRef[]; readonly unheld: NodeRef[] }> {
   const questions = [
     ['CONFIG', 'GET', noFailover],
     ['INFO', 'server'],
@@ -51,20 +52,18 @@ export async function nodesToHold(
   ];
   const holds = await Promise.all(
     nodes.map(async (node) => {
-      const answers = await pool
-        .at(node)
-        .pipeline(questions, { repeatable: true })
-        .catch((error: unknown): Reply[] => {
-          if (error instanceof TribError) return [];
-          throw error;
-        });
-      const [setting, server, replication] = answers;
-      if (!Array.isArray(setting) || String(setting[1]) !== 'no') return false;
+      const asking = pool.at(node).pipeline(questions, { repeatable: true });
+      const [setting, server, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
-      return offset > 0 && keepsForeignOffset(versionOf(parseInfo(String(server))));
+      if (offset === 0 || !keepsForeignOffset(versionOf(parseInfo(String(server))))) return 'safe';
+      if (!Array.isArray(setting)) return 'unheld';
+      return String(setting[1]) === 'no' ? 'held' : 'safe';
     }),
   );
-  return nodes.filter((_, index) => holds[index]);
+  return {
+    held: nodes.filter((_, index) => holds[index] === 'held'),
+    unheld: nodes.filter((_, index) => holds[index] === 'unheld'),
+  };
 }
 
 /** A replica of a master without slots may stay there for good. After this time it counts as staying. */

@@ -1,8 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
-import { fix, type TribEvent } from '../../src/index.ts';
+import { fix, type MoveOptions, type TribEvent } from '../../src/index.ts';
 import { Pace } from '../../src/runtime/pace.ts';
 import type { TestNode } from '../../src/testing/index.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startClients } from './clients.ts';
@@ -117,4 +118,60 @@ describeOn(allEngines, (engine) => {
       },
     );
   }
+});
+
+it('says in its last line that it cannot tell, if clients delete keys and the user may not take a sample', async () => {
+  const scene = await Scene.start({ engine: 'bundled', command: 'reshard', keys: 600 }, onTestFinished);
+  for (const node of scene.servers)
+    await node.call('ACL', 'SETUSER', 'operator', 'on', '>secret', '~*', '&*', '+@all', '-pttl');
+  const clients = startClients(scene, 1);
+  const words = [
+    '--from',
+    scene.source.id,
+    '--to',
+    scene.target.id,
+    '--slots',
+    '3',
+    '--yes',
+    '--user',
+    'operator',
+  ];
+  const { code, stdout } = await trib(['reshard', scene.source.address, ...words], {
+    env: { REDISCLI_AUTH: 'secret' },
+  });
+  await clients.stop();
+  expect([code, stdout.trim().split('\n').at(-1)]).toEqual([
+    0,
+    expect.stringMatching(/^\[WARNING\] trib cannot tell whether keys were lost: .*PTTL/),
+  ]);
+});
+
+describeOn(['redis-8.8'], (engine) => {
+  const start = (way: MoveOptions['engine']) =>
+    Scene.start({ engine, command: 'reshard', way, hasReplicas: true }, onTestFinished);
+
+  it('moves slots to a target with min-replicas-to-write with MIGRATE, and refuses --engine atomic', async () => {
+    const scene = await start('auto');
+    await scene.target.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
+    const refused = await runToEnd(scene.begin({}, { engine: 'atomic' }));
+    expect([refused.code, refused.text]).toEqual([5, expect.stringContaining('Use --engine migrate')]);
+    const { text, events } = await succeed(scene.begin());
+    expect(text).toContain('so the slots move with MIGRATE');
+    expect(events.some(({ type }) => type === 'keys-moved')).toBe(true);
+  });
+
+  it('cancels an atomic migration when its target begins to refuse writes', async () => {
+    const scene = await start('atomic');
+    await scene.source.call('CONFIG', 'SET', 'rdb-key-save-delay', 1000);
+    const running = runToEnd(scene.begin());
+    await until(
+      async () => /cmdstat_set:/.test(String(await scene.target.call('INFO', 'commandstats'))),
+      'the first keys',
+    );
+    await scene.target.call('CONFIG', 'SET', 'min-replicas-to-write', 2);
+    const { code, text } = await running;
+    expect(code, text).not.toBe(0);
+    expect(text).toContain('no key is lost');
+    expect(await scene.lostKeys()).toEqual([]);
+  });
 });

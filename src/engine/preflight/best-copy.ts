@@ -5,23 +5,29 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../../plan/data-loss.ts';
-import { describeStep } from '../../plan/plan.ts';
+import { describeStep, type NodeRef, nameOfRef } from '../../plan/plan.ts';
 import type { Objection, Rule } from './facts.ts';
 
 export const bestCopyRule: Rule = {
   name: 'best-copy',
   holds: 'No step discards the best copy of any keys.',
-  judge({ plan, topology, options }) {
-    if (!mayDiscardKeys(plan)) return undefined;
+  judge({ plan, topology, options, unheld = [] }) {
+    if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
     const remedy = `To see the copies and how to keep them: \`trib check ${seedsOf(topology)}\`. To discard the keys, add --allow-data-loss.`;
-    return findDataLoss(plan, topology).map((loss): Objection => {
+    const losses = findDataLoss(plan, topology).map((loss): Objection => {
       const message = describeLoss(loss, topology);
       return options.allowDataLoss === true
         ? { outcome: 'warning', message }
         : { outcome: 'refused', message, remedy };
     });
+    return [...losses, ...unheld.map(describeUnheld)];
   },
 };
+
+function describeUnheld(node: NodeRef): Objection {
+  const message = `${nameOfRef(node)} refuses CONFIG, so trib cannot keep it from being elected before it has the data of its new master.`;
+  return { outcome: 'unknown', message };
+}
 
 function describeLoss({ step, node, keys, oldCopy }: DataLoss, topology: Topology): string {
   if (oldCopy !== undefined)

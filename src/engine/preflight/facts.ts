@@ -2,7 +2,7 @@
 
 import type { Users } from '../../cluster/acl-users.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import type { Plan, Step } from '../../plan/plan.ts';
+import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
@@ -20,6 +20,8 @@ export interface Facts {
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
   readonly outlook: Outlook;
+  /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
+  readonly unheld?: readonly NodeRef[];
 }
 
 /** The cluster after the plan. */

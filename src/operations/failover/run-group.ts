@@ -1,5 +1,3 @@
-/** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
-import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { defaultMoveOptions, type NodeRef, PLAN_VERSION, type Plan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
@@ -8,8 +6,7 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
-import { candidatesFor, contendersAmong, prioritiesFor } from '../../sentinel/promotion.ts';
-import { isOfUnknownAge } from '../../sentinel/servers.ts';
+import { candidatesFor, contendersAmong, judgeAge, prioritiesFor } from '../../sentinel/promotion.ts';
 import { atAddress } from '../../survey/named-node.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 
@@ -37,13 +34,8 @@ export async function* failoverGroup(
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
   // Without --force the replica must catch up first.
-  const old = force ? contenders.filter(isOfUnknownAge) : [];
-  if (old.length > 0) {
-    const message = `${namesOf(old)} has not been connected to ${nameOf(master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
-    const hint = `Nothing was changed. Start ${nameOf(master)} with its data. To discard those writes, add --allow-data-loss.`;
-    if (options.allowDataLoss !== true) throw new TribError('unsafe', message, { hint });
-    yield { type: 'note', severity: 'warning', message };
-  }
+  const risk = force ? judgeAge(master, contenders, options.allowDataLoss === true) : undefined;
+  if (risk !== undefined) yield { type: 'note', severity: 'warning', message: risk };
   const step: SentinelFailover = {
     kind: 'sentinel-failover',
     sentinels: seeds.map(({ host, port }) => ({ host, port })),

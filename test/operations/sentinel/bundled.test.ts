@@ -25,6 +25,22 @@ describe('bundled Sentinels', () => {
     expect(await outputOf('watch', '--once')).toContain('sentinels  3 of 3 answer');
   });
 
+  it('trib failover refuses before any change if the old master could not be demoted', async () => {
+    const { master, replicas, sentinels } = group;
+    for (const node of [master, ...replicas])
+      await node.call('ACL', 'SETUSER', 'operator', 'on', '>secret', '~*', '&*', '+@all', '-replicaof');
+    const { code, stderr } = await trib([
+      'failover',
+      sentinels[0]?.address ?? '',
+      '--user',
+      'operator',
+      '--pass',
+      'secret',
+    ]);
+    expect([code, stderr]).toEqual([4, expect.stringContaining('+replicaof')]);
+    expect(group.master).toBe(master);
+  });
+
   it('trib failover promotes the replica, with the key that trib call wrote', async () => {
     const [replica] = group.replicas;
     await outputOf('call', '--masters', 'set', 'key', 'value');
