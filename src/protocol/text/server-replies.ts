@@ -276,11 +276,6 @@ export function hasNothingToCancel(message: string): boolean {
   return /No migrations ongoing|only be used on primary nodes/i.test(message) || isLoading(message);
 }
 
-/** The reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
-export function isFailoverInProgress(message: string): boolean {
-  return message.startsWith('INPROG');
-}
-
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
 export function takesInfoSections(version: ServerVersion): boolean {
   return hasTrait(version, 'info-sections');

@@ -7,11 +7,12 @@
 import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import { delay } from '../../core/clock.ts';
+import { delay, pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { isFailoverInProgress, pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
+import { instanceAddress, parseInstances } from '../../protocol/text/sentinel.ts';
+import { pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Access, defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
@@ -57,8 +58,8 @@ export async function promote(
   let lastOffset: number | undefined;
   try {
     if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
-    await startFailover(name, pool.at(sentinel));
-    successor = await untilPromoted(candidates, access);
+    await startFailover({ name, master }, pool.at(sentinel));
+    successor = await untilPromoted(name, candidates, pool.at(sentinel), access);
   } catch (error) {
     if (pauses) await endPause(client, access);
     throw error;
@@ -149,34 +150,60 @@ async function untilCaughtUp(
   return goal;
 }
 
-async function startFailover(name: string, sentinel: NodeClient): Promise<void> {
-  const command = ['SENTINEL', 'FAILOVER', name];
-  // If the reply is lost, the failover may have begun, and then the master must stay paused.
-  const [reply] = await sentinel.pipeline([command]).catch((error: unknown) => {
+async function startFailover(
+  watched: Pick<WatchedMaster, 'name' | 'master'>,
+  sentinel: NodeClient,
+): Promise<void> {
+  const command = ['SENTINEL', 'FAILOVER', watched.name];
+  const [reply] = await sentinel.pipeline([command]).catch(async (error: unknown) => {
     if (!(error instanceof ConnectionLost)) throw error;
-    return sentinel.pipeline([command]).catch((cause: unknown) => {
+    // The failover may have begun, and then the master must stay paused.
+    try {
+      return (await hasBegun(watched, sentinel)) ? [] : await sentinel.pipeline([command]);
+    } catch (cause) {
       if (!(cause instanceof TribError)) throw cause;
-      const hint = `The failover may have begun. Then writes to the old master are lost until it is a replica. See trib check ${nameOf(sentinel)}`;
-      throw new TribError(cause.code, cause.message, { cause, hint });
-    });
+      throw new TribError(cause.code, cause.message, { cause, hint: mayHaveBegun(sentinel) });
+    }
   });
-  if (!(reply instanceof ReplyError) || isFailoverInProgress(reply.message)) return;
-  throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${reply.message}`);
+  if (reply instanceof ReplyError)
+    throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${reply.message}`);
+}
+
+async function hasBegun(
+  { name, master }: Pick<WatchedMaster, 'name' | 'master'>,
+  sentinel: NodeClient,
+): Promise<boolean> {
+  const [listed = new Map()] = parseInstances([await sentinel.demand(['SENTINEL', 'MASTER', name])]);
+  return (
+    /failover_in_progress/.test(listed.get('flags') ?? '') ||
+    !sameAddress(instanceAddress(listed), master.address)
+  );
+}
+
+function mayHaveBegun(sentinel: NodeClient): string {
+  return `If a replica is promoted after all, writes to the old master are lost until it is a replica. See the log of the Sentinel, and trib check ${nameOf(sentinel)}`;
 }
 
 /** Returns the first candidate that is a master. Throws a TribError ("timeout"). */
-async function untilPromoted(candidates: readonly Server[], { pool, clock }: Access): Promise<Server> {
-  const deadlineMs = clock.monotonicMs() + defaultJoinTimeoutMs;
-  while (clock.monotonicMs() < deadlineMs) {
+async function untilPromoted(
+  name: string,
+  candidates: readonly Server[],
+  sentinel: NodeClient,
+  { pool, clock }: Access,
+): Promise<Server> {
+  const promoted = await pollFor(clock, { timeoutMs: defaultJoinTimeoutMs, pauseMs: pollMs }, async () => {
     const views = await Promise.all(
       candidates.map((server) => askServer(pool, server, replyMs).catch(ifFailed(undefined))),
     );
-    const at = views.findIndex((view) => view?.role === 'master');
-    const promoted = candidates[at];
-    if (promoted !== undefined) return promoted;
-    await delay(clock, pollMs);
-  }
-  throw new TribError('timeout', `None of ${namesOf(candidates)} was promoted.`, {
-    hint: 'See the log of the Sentinel.',
+    const seen = candidates[views.findIndex((view) => view?.role === 'master')];
+    if (seen !== undefined || !views.includes(undefined)) return seen;
+    // The Sentinel learns of the promotion up to a second later.
+    const asking = sentinel.call(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name], { timeoutMs: replyMs });
+    const announced = String(await asking.catch(ifFailed('')));
+    return candidates.find(({ address }) => announced === `${address.host},${address.port}`);
+  });
+  if (promoted !== undefined) return promoted;
+  throw new TribError('timeout', `trib saw none of ${namesOf(candidates)} become a master.`, {
+    hint: mayHaveBegun(sentinel),
   });
 }
