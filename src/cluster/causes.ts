@@ -205,7 +205,8 @@ function promotionRemedies(
       ? takeover(topology, heir, text)
       : fixRemedy(topology, recovery, text);
   if (stateOf(topology, master) !== 'down') return [promotion];
-  const start = `Start ${nameOfNode(master)} only after that: a master that returns without its data empties its replicas`;
+  // A master that returns without its data empties its replicas. A replica that hung does not know for how long.
+  const start = `Start ${nameOfNode(master)} only after that, and copy its files first: it overwrites any writes that ${nameOfNode(heir)} has missed`;
   return [...movedRemedies(topology), promotion, { action: 'start', text: start, nodes: [master.id] }];
 }
 

@@ -187,10 +187,13 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
         },
       ];
     case 'down': {
-      const start: Remedy[] = [
-        ...fileRemedies(topology, node),
-        { action: 'start', text: `Start ${name} again`, nodes },
-      ];
+      const saves = fileRemedies(topology, node);
+      // Nothing shows any more whether the replica that has replaced it had all its writes.
+      const caveat =
+        node.role === 'master' && saves.length === 0
+          ? '. Copy its files first: it overwrites any writes that its replica has missed'
+          : '';
+      const start: Remedy[] = [...saves, { action: 'start', text: `Start ${name} again${caveat}`, nodes }];
       return isRemovable(topology, node)
         ? [...start, { ...removal(topology, node, 'Or remove it'), alternative: true }]
         : start;

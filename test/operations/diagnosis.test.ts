@@ -83,3 +83,14 @@ it('check advises --search-multiple-owners for keys that a promoted replica has 
   await run(fix({ seeds: [owner], searchOwners: true }));
   expect([await owner.call('GET', 'key'), await problems({ seeds: [owner] })]).toEqual(['1', []]);
 });
+
+it('fix warns of a master that refuses writes', async () => {
+  const { owner, other } = await started({});
+  await owner.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
+  expect(await run(fix({ seeds: [other] }))).toContainEqual(
+    expect.objectContaining({
+      severity: 'warning',
+      message: expect.stringContaining(`${owner.address} refuses writes`),
+    }),
+  );
+});

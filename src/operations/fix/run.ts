@@ -33,6 +33,7 @@ import { askUnreadable } from '../../transfer/payload-readers.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
+import { refusalNotes } from './run-refusals.ts';
 import { untilRecovered } from './run-settle.ts';
 
 export interface FixOptions extends SeededOptions {
@@ -194,6 +195,7 @@ class Repair {
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
     if (this.#left.size > 0) yield leftNote(this.#left);
     for (const reason of moving.reasons) yield movingNote(reason);
+    yield* await refusalNotes(this.#tools.pool, topology);
     const ok = healthy && this.#left.size === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
   }
