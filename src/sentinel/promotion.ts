@@ -7,6 +7,7 @@ import {
   nameOf,
   namesOf,
   type Server,
+  serversOf,
   type WatchedMaster,
   watchersOf,
 } from './group.ts';
@@ -45,19 +46,37 @@ export function contendersAmong(candidates: readonly Server[], chosen: Server | 
   return chosen === undefined ? candidates.filter(({ view }) => view?.priority === best) : [chosen];
 }
 
-/** Returns a warning if a contender has only loaded a file. Throws a TribError ("unsafe") unless that `isAllowed`. */
+/**
+ * For a promotion without the master: a warning if the contenders are known to lack writes, or have only loaded a file.
+ * Throws a TribError ("unsafe") unless that `isAllowed`.
+ */
 export function judgeAge(
-  master: Server,
+  watched: WatchedMaster,
   contenders: readonly Server[],
   isAllowed: boolean,
 ): string | undefined {
-  const old = contenders.filter(isOfUnknownAge);
-  if (old.length === 0) return undefined;
-  const message = `${namesOf(old)} has not been connected to ${nameOf(master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
-  if (isAllowed) return message;
+  const message = describeLack(watched, contenders);
+  if (message === undefined || isAllowed) return message;
+  const other =
+    watched.master.view === undefined
+      ? `Start ${nameOf(watched.master)} with its data, or promote`
+      : 'Promote';
   throw new TribError('unsafe', message, {
-    hint: `Nothing was changed. Start ${nameOf(master)} with its data. To discard those writes, add --allow-data-loss.`,
+    hint: `Nothing was changed. ${other} a replica that has these writes. To discard them, add --allow-data-loss.`,
   });
+}
+
+function describeLack(watched: WatchedMaster, contenders: readonly Server[]): string | undefined {
+  const old = contenders.filter(isOfUnknownAge);
+  if (old.length > 0)
+    return `${namesOf(old)} has not been connected to ${nameOf(watched.master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
+  // A replica that is connected lacks only the writes of a moment, which --force accepts.
+  if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
+  const offsetOf = ({ view }: Server): number => view?.offset ?? 0;
+  const own = Math.max(...contenders.map(offsetOf));
+  const [best] = serversOf(watched).toSorted((a, b) => offsetOf(b) - offsetOf(a));
+  if (best === undefined || offsetOf(best) <= own) return undefined;
+  return `${namesOf(contenders)} is not connected to its master. Its promotion discards the last ${offsetOf(best) - own} bytes of writes, which ${nameOf(best)} has.`;
 }
 
 /** The priorities that make Sentinels prefer a replica: they promote the one with the lowest above 0. */

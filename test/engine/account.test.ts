@@ -175,3 +175,12 @@ describeOn(['redis-8.8'], (engine) => {
     expect(await scene.lostKeys()).toEqual([]);
   });
 });
+
+it('counts only the keys of an import that still existed when they were sent', async () => {
+  const scene = await Scene.start({ engine: 'bundled', command: 'import', keys: 900 }, onTestFinished);
+  const ran = await withPause(scene, () =>
+    scene.source.send([...scene.data.keys()].filter((_, index) => index % 8 > 0).map((key) => ['DEL', key])),
+  );
+  expect(ran.code, ran.text).toBe(0);
+  expect(ran.account).toMatchObject({ sent: await scene.target.call('DBSIZE'), leftOnSource: 0 });
+});

@@ -115,7 +115,7 @@ describeOn(allEngines, (engine) => {
         const { code, text, account } = await run(seed, lostPerMille);
         const isLoss =
           code === 1 && text.includes('loses keys that it has acknowledged') && account?.missing.length;
-        // On a starved machine, clients delete nearly as many keys between two looks as the target drops.
+        // One DEL could explain a loss in one slot. On a starved machine, clients also delete many keys between two looks.
         if (!isLoss && account?.doubt?.includes('right after their arrival')) doubts++;
         else if (!isLoss) missed.push(`seed ${seed}: exit code ${code}, ${account?.doubt} ${text}`);
       }

@@ -38,7 +38,7 @@ async function run(start: Start, failure?: Failure): Promise<{ watch: Watch; cod
       ({ code, text } = await runToEnd(scene.begin(options)).finally(() => watch.end()));
       if (code === 0) await scene.expectDone();
       const lost = await scene.lostKeys(code !== 0);
-      if (code === 0 || !/\b(?:are|is) (?:lost|missing)\b/.test(text)) expect(lost).toEqual([]);
+      if (code === 0 || !/\b(?:are|is|may be) (?:lost|missing)\b/.test(text)) expect(lost).toEqual([]);
       return { watch, code };
     } catch (error) {
       const { message, stack = '' } = error as Error;

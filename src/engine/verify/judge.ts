@@ -7,7 +7,7 @@ import type { Removals } from './removals.ts';
 /** A difference with a lower chance is worth a warning. */
 const doubtChance = 1e-3;
 /** If more of a sample vanish on their way, a loss could hide among them. */
-const mostExplained = { share: 0.05, keys: 5 };
+const mostExplained = 0.05;
 
 /** The sample of one target. */
 export interface TargetSample {
@@ -51,10 +51,10 @@ export function judgeKeys(observed: Observations): Verdict {
     return { is: 'lost', why: beyondRemovals(observed) };
 
   for (const { name, arrivals, control } of samples) {
-    const isMany = arrivals.missing >= Math.max(mostExplained.keys, arrivals.asked * mostExplained.share);
+    const isMany = arrivals.missing > arrivals.asked * mostExplained;
     if (isMany || chanceOf(arrivals, control) < doubtChance)
       return doubt(
-        `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival, and clients deleted ${control.missing} of ${control.asked} in as much time`,
+        `${arrivals.missing} of ${arrivals.asked} sampled keys were not on ${name} right after their arrival, and ${control.missing} of ${control.asked} vanished in as much time afterwards`,
       );
   }
   if (samples.some(({ isDenied }) => isDenied) && (found !== sent || removals.counted > 0))

@@ -46,8 +46,7 @@ export async function examineKeys(
   const hasLack = missing.length > 0 || counts.shortfall > 0;
   const verdict = judgeKeys({
     ...counts,
-    // Only moves of slots are counted exactly.
-    shortfall: flows.every(({ step }) => step.kind === 'move-slots') ? counts.shortfall : 0,
+    shortfall: counts.shortfall > 0 && (await recount.isExact(flows)) ? counts.shortfall : 0,
     missing: missing.length,
     samples: looks.map(({ guard, later }) => sampleOf(guard, later)),
     staying: await countVanished(hasLack ? staying : new Map(), recount.pool),
@@ -71,13 +70,12 @@ export async function examineKeys(
 function sampleOf({ address, spotCheck, evictedKeys }: TargetGuard, later: Presence): TargetSample {
   const { arrivals, control, present, isDenied } = spotCheck;
   const answered = later.present.length + later.missing.length + later.unknown.length;
-  // A cache may evict the keys that have just arrived first.
-  const unlessEvicted = evictedKeys === 0 ? {} : { missing: 0 };
   return {
     name: formatAddress(address),
-    arrivals: { ...arrivals, ...unlessEvicted },
+    arrivals,
     control,
-    later: { ...shareOf(later), ...unlessEvicted },
+    // A cache may evict the keys that have just arrived first.
+    later: { ...shareOf(later), ...(evictedKeys > 0 && { missing: 0 }) },
     expired: present.length - answered,
     isDenied,
   };

@@ -4,11 +4,12 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
-import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
@@ -46,7 +47,7 @@ export class Recount {
     return info;
   }
 
-  /** Only needed after a failover. */
+  /** Only needed after a failover or a shortfall. */
   topology(): Promise<Topology> {
     const { topology } = this.#facts;
     this.#topology ??= surveyNow(topology, this).catch(ifFailed({ ...topology, nodes: [] }));
@@ -143,6 +144,22 @@ export class Recount {
     if (info === undefined) return null;
     const imported = infoDatabases(info).filter(({ database }) => databasesOfStep(step).includes(database));
     return sumOf(imported.map(({ keys }) => keys));
+  }
+
+  /** True if the targets must have every key that was counted as sent, unless their statistics explain its absence. */
+  async isExact(flows: readonly Flow[]): Promise<boolean> {
+    if (flows.every(({ step }) => step.kind === 'move-slots')) return true;
+    const { plan, topology } = this.#facts;
+    // A key that SCAN lists twice would be replaced twice.
+    if (plan.operation !== 'import' || plan.options.replace) return false;
+    // Another run may have moved keys to other masters, which no statistics show.
+    const slotsOf = (cluster: Topology): string =>
+      slotHolders(cluster)
+        .map(({ id, slots }) => id + formatRanges(slots))
+        .sort()
+        .join();
+    const now = await this.topology();
+    return slotsOf(now) === slotsOf(topology) && slotsInDoubt(now).size === 0;
   }
 
   /** Undefined if the plan is no import, or its source does not answer. */

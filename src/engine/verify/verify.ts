@@ -81,7 +81,8 @@ async function findLosses(
   const { tally, guards, staying } = records;
   const ofFailures = await lossesOfFailures(counted, facts, records, recount);
   if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
-  if (await wentElsewhere(counts, flows, recount))
+  const isAbsent = guards.all.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
+  if (isAbsent && (await wentElsewhere(counts, flows, recount)))
     return { losses: [sentElsewhere(counts.sent)], missing: [] };
 
   const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
@@ -236,6 +237,11 @@ export function withLosses(failure: unknown, losses: readonly TribError[]): unkn
     losses.some(({ hint = '' }) => error.hint?.startsWith(hint));
   const stops = failure instanceof TribError ? [failure] : [];
   const messages = [...stops.filter((stop) => !isRepeated(stop)), ...losses].map(({ message }) => message);
-  const hints = new Set([...losses, ...stops].flatMap(({ hint }) => hint?.split('\n') ?? []));
+  // The step that stopped knew of no loss.
+  const hints = new Set(
+    [...losses, ...stops].flatMap(
+      ({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [],
+    ),
+  );
   return new TribError('failed', messages.join('\n'), { hint: [...hints].join('\n'), cause: failure });
 }

@@ -1,3 +1,4 @@
+/** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
 import { runPlan } from '../../engine/run-plan.ts';
 import { defaultMoveOptions, type NodeRef, PLAN_VERSION, type Plan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
@@ -34,7 +35,7 @@ export async function* failoverGroup(
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
   // Without --force the replica must catch up first.
-  const risk = force ? judgeAge(master, contenders, options.allowDataLoss === true) : undefined;
+  const risk = force ? judgeAge(watched, contenders, options.allowDataLoss === true) : undefined;
   if (risk !== undefined) yield { type: 'note', severity: 'warning', message: risk };
   const step: SentinelFailover = {
     kind: 'sentinel-failover',

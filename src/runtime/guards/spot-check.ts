@@ -5,16 +5,20 @@
  * on its source and the look on its target. The keys that were there are asked for again after the same time, which shows
  * how many vanish by themselves. Far more missing keys at the first look than at the second are a loss.
  */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
 import type { Random } from '../../core/random.ts';
 import { addShares, chanceOf, noShare, type Share } from '../../core/shares.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { askPresence, type Presence, type SeenKey } from '../../survey/key-presence.ts';
 
 /** For each target. docs/safety.md states the loss that this finds. */
 export const sampleSize = 2000;
 /** A difference with a lower chance is a loss. */
 export const lossChance = 1e-6;
+/** One DEL can remove any number of keys of one slot, so a loss must show in this many slots or separate looks. */
+const fewestPlaces = 5;
 /** The longest wait for a second look. If more time has passed before the first, the second counts for less. */
 const longestWindowMs = 2000;
 
@@ -29,6 +33,7 @@ export class SpotCheck {
   /** One key in this many is picked. */
   #stride: number;
   #picked = 0;
+  #places = 0;
   #toSkip: number;
   readonly #looks = new Set<Promise<void>>();
   readonly #controls = new Map<Timer, Promise<void>>();
@@ -56,7 +61,7 @@ export class SpotCheck {
   }
 
   get hasFoundLoss(): boolean {
-    return chanceOf(this.arrivals, this.control) < lossChance;
+    return this.#places >= fewestPlaces && chanceOf(this.arrivals, this.control) < lossChance;
   }
 
   pick<T>(keys: readonly T[]): T[] {
@@ -96,6 +101,7 @@ export class SpotCheck {
     const found = await this.#ask(keys);
     this.present.push(...found.present);
     this.missing.push(...found.missing);
+    this.#places += new Set(found.missing.map(({ key }) => keySlot(key.latin1Slice()))).size;
     this.arrivals = addShares(this.arrivals, shareOf(found));
     return found;
   }

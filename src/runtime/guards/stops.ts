@@ -46,7 +46,7 @@ export function keysDropped(
   const percent = Math.round((1000 * arrivals.missing) / arrivals.asked) / 10;
   return new KeysDropped(
     target,
-    `${formatAddress(target)} loses keys that it has acknowledged: ${arrivals.missing} of ${arrivals.asked} sampled keys (${percent}%) were missing right after their arrival. Clients deleted ${control.missing} of ${control.asked} in as much time.`,
+    `${formatAddress(target)} loses keys that it has acknowledged: ${arrivals.missing} of ${arrivals.asked} sampled keys (${percent}%) were missing right after their arrival. In as much time afterwards, ${control.missing} of ${control.asked} vanished.`,
   );
 }
 

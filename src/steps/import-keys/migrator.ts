@@ -179,17 +179,17 @@ export class Migrator {
     });
     await this.#route;
     const { replace } = this.#context.moveOptions;
-    const verdict = await this.#migrate(source, portion, replace);
-    if (verdict === 'moved') this.#countWritten(portion);
-    if (verdict === 'busy') await this.#settleBusy(source, portion);
-    if (verdict === 'rejected') await this.#settleRejected(source, portion, replace);
+    const { verdict, sent } = await this.#migrate(source, portion, replace);
+    if (verdict === 'moved') this.#countWritten(sent);
+    if (verdict === 'busy') await this.#settleBusy(source, sent);
+    if (verdict === 'rejected') await this.#settleRejected(source, sent, replace);
     return keys.slice(now.length);
   }
 
   /** Copies one key, and looks whether it has arrived. It is found equal when its turn comes. */
   async #tryRoute(source: NodeClient, batch: Batch): Promise<void> {
     const { target, database, keys } = batch;
-    const verdict = await this.#migrate(source, batch, false, true);
+    const { verdict } = await this.#migrate(source, batch, false, true);
     if (verdict === 'rejected') {
       for (const key of keys) this.#leave({ key, database, why: 'rejected' });
       throw new TemporaryError('the cluster has rejected the key with which trib tried the route');
@@ -242,8 +242,7 @@ export class Migrator {
     this.#countWritten({ ...batch, keys: tried });
     this.result.already += equal.length - tried.length;
     if (missing.length === 0) return;
-    const rest = { ...batch, keys: missing };
-    const verdict = await this.#migrate(source, rest, false);
+    const { verdict, sent: rest } = await this.#migrate(source, { ...batch, keys: missing }, false);
     if (verdict === 'busy') throw new TemporaryError('clients are writing the same keys to the cluster');
     if (verdict === 'moved') this.#countWritten(rest);
     if (verdict === 'rejected') await this.#settleRejected(source, rest, false);
@@ -253,7 +252,7 @@ export class Migrator {
   async #settleRejected(source: NodeClient, batch: Batch, replace: boolean): Promise<void> {
     for (const key of batch.keys) {
       const single = { ...batch, keys: [key] };
-      const verdict = await this.#migrate(source, single, replace);
+      const { verdict } = await this.#migrate(source, single, replace);
       if (verdict === 'rejected') this.#leave({ key, database: batch.database, why: 'rejected' });
       else if (verdict === 'busy') await this.#settleBusy(source, single);
       // A key that is no longer on the source arrived with the whole batch.
@@ -285,13 +284,13 @@ export class Migrator {
     if (replies[2] === null) throw new TemporaryError('clients are writing the same keys to the source');
   }
 
-  /** Throws TemporaryError, a ConnectionLost or a TribError. */
+  /** `sent`: the keys that still existed. Throws TemporaryError, a ConnectionLost or a TribError. */
   async #migrate(
     source: NodeClient,
     { target, database, keys }: Batch,
     replace: boolean,
     copy = this.#copy,
-  ): Promise<Outcome> {
+  ): Promise<{ readonly verdict: Outcome; readonly sent: Batch }> {
     const { pace, pool, signal } = this.#context;
     const client = pool.at(target);
     // Connect first: this shows whether the target needs the password.
@@ -300,11 +299,18 @@ export class Migrator {
     const announced = this.#router.announced(target) ?? (await addressForPeers(client));
     const credentials = client.acceptedCredentials;
     const way = { target: announced, credentials, database, copy, replace };
-    const [reply = null] = await this.#sender.send({ source, target: client }, way, [keys]);
+    // MIGRATE skips keys that have gone since they were listed, and does not say which.
+    const prior = keys.map((key) => ['EXISTS', key]);
+    pace?.throttle.noteOwn(source, ['EXISTS']);
+    const [reply = null, ...found] = await this.#sender.send({ source, target: client }, way, [keys], {
+      prior,
+    });
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
-    if (reply instanceof ReplyError && isUnreadablePayload(reply.message)) return 'rejected';
-    return this.#judge(reply, source.address, target);
+    const sent = { target, database, keys: keys.filter((_, index) => found[index] !== 0) };
+    if (reply instanceof ReplyError && isUnreadablePayload(reply.message))
+      return { verdict: 'rejected', sent };
+    return { verdict: this.#judge(reply, source.address, target), sent };
   }
 
   /** Slots may move or fail over while keys are sent, which changes their masters. */

@@ -41,7 +41,15 @@ export async function prefer(
     const priorities = new Map(
       listed.map((one) => [formatAddress(instanceAddress(one)), instanceNumber(one, 'slave-priority')]),
     );
-    const own = priorities.get(nameOf(chosen)) ?? 0;
+    const own = priorities.get(nameOf(chosen));
+    if (own === undefined)
+      throw new TribError(
+        'failed',
+        `The Sentinels no longer list ${nameOf(chosen)} as a replica: they may have promoted it themselves.`,
+        {
+          hint: `See trib check ${nameOf(sentinel)}`,
+        },
+      );
     priorities.delete(nameOf(chosen));
     if (own > 0 && [...priorities.values()].every((other) => other === 0 || other > own)) return true;
     if (signal?.aborted === true) return false;

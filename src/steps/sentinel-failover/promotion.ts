@@ -18,12 +18,8 @@ import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel
 import { askServer } from '../../survey/sentinels.ts';
 import { disconnectClients } from '../disconnect-clients.ts';
 import { rewriteConfig } from './settings.ts';
+import { WritePause } from './write-pause.ts';
 
-/**
- * Longest pause of writes. Sentinels send PUBLISH to the master, which waits like a write, so after a longer pause
- * they would take the master for down.
- */
-const longestPauseMs = 3000;
 const catchUpMs = 1500;
 const pollMs = 10;
 /** A replica that hangs must not hide that another one was promoted. */
@@ -48,44 +44,44 @@ export async function promote(
   { contenders, candidates, sentinel, force }: PromotionRequest,
   access: Access,
 ): Promise<Address> {
-  const { pool, clock, emit } = access;
-  const client = pool.at(master);
+  const { pool, emit } = access;
   // A pause of all commands would stop the Sentinels too.
   const pauses = !force && master.view !== undefined && pausesWritesAlone(versionFrom(master.view));
-  const pausedMs = clock.monotonicMs();
-  if (pauses) await client.demand(['CLIENT', 'PAUSE', longestPauseMs, 'WRITE'], { repeatable: true });
-  let successor: Server;
+  const pause = pauses ? new WritePause(pool.at(master), access) : undefined;
+  await pause?.begin();
   let lastOffset: number | undefined;
+  let successor: Server;
+  let wasPaused: boolean;
   try {
     if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
+    pause?.prolong();
     await startFailover({ name, master }, pool.at(sentinel));
     successor = await untilPromoted(name, candidates, pool.at(sentinel), access);
-  } catch (error) {
-    if (pauses) await endPause(client, access);
-    throw error;
+    const isDemoted = master.view !== undefined && (await demote(master, successor, force, access));
+    wasPaused = pause?.holds === true;
+    if (isDemoted) await rewriteConfig(master, 'its role as the master', access);
+    // Closed connections make clients ask for the new master.
+    if (isDemoted) await disconnectClients(pool.at(master), access);
+  } finally {
+    await pause?.end();
   }
-  const demotedMs = master.view === undefined ? undefined : await demote(master, successor, force, access);
-  if (pauses) await endPause(client, access);
   if (force) return successor.address;
 
-  // Writes continue when the pause ends, whatever the Sentinels have done by then.
-  const wasPaused = pauses && demotedMs !== undefined && demotedMs - pausedMs < longestPauseMs;
-  if (!wasPaused) {
-    const message = `Writes to ${nameOf(master)} during the failover may be lost: they were not paused, which takes Redis 6.2, or not for long enough.`;
-    emit({ type: 'note', severity: 'warning', message });
-  }
+  const doubt = `Writes to ${nameOf(master)} during the failover may be lost`;
+  if (!pauses)
+    emit({ type: 'note', severity: 'warning', message: `${doubt}: pausing them takes Redis 6.2.` });
+  else if (!wasPaused)
+    throw new TribError(
+      'failed',
+      `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`,
+    );
   if (lastOffset !== undefined && !contenders.includes(successor))
     await refuseGap(successor, lastOffset, access);
   return successor.address;
 }
 
-/** Does what the Sentinels would do ten seconds later. Returns the time at which the master had become a replica. */
-async function demote(
-  master: Server,
-  successor: Server,
-  force: boolean,
-  access: Access,
-): Promise<number | undefined> {
+/** Does what the Sentinels would do ten seconds later. Returns false if that fails with `force`. */
+async function demote(master: Server, successor: Server, force: boolean, access: Access): Promise<boolean> {
   const { host, port } = successor.address;
   const client = access.pool.at(master);
   try {
@@ -100,19 +96,9 @@ async function demote(
         hint: `To end that at once, run REPLICAOF ${host} ${port} on it.`,
       });
     access.emit({ type: 'note', severity: 'warning', message });
-    return undefined;
+    return false;
   }
-  const demotedMs = access.clock.monotonicMs();
-  await rewriteConfig(master, 'its role as the master', access);
-  // Closed connections make clients ask for the new master.
-  await disconnectClients(client, access);
-  return demotedMs;
-}
-
-async function endPause(client: NodeClient, { emit }: Access): Promise<void> {
-  if ((await client.call(['CLIENT', 'UNPAUSE'], { repeatable: true }).catch(ifFailed(null))) !== null) return;
-  const message = `${nameOf(client)} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${longestPauseMs / 1000} s.`;
-  emit({ type: 'note', severity: 'note', message });
+  return true;
 }
 
 /** For a replica that trib did not wait for. */

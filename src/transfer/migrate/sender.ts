@@ -35,6 +35,11 @@ interface SenderEnds {
  */
 const leastSharedTimeoutMs = 15_000;
 
+interface Beside {
+  readonly prior: readonly Command[];
+  readonly next: readonly Command[];
+}
+
 interface Turn {
   readonly startMs: number;
   endMs: number;
@@ -81,14 +86,14 @@ export class Sender {
   }
 
   /**
-   * Sends a MIGRATE for each of `batches` in one request. Returns their replies, and those to the commands pipelined
-   * after them. First gives way to other clients, and waits for the guard of the target.
+   * Sends a MIGRATE for each of `batches` in one request. Returns their replies, then those to the commands pipelined
+   * after them (`next`) and before them (`prior`). First gives way to other clients, and waits for the guard of the target.
    */
   async send(
     ends: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     batches: readonly (readonly Buffer[])[],
-    next: readonly Command[] = [],
+    { next = [], prior = [] }: Partial<Beside> = {},
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
     const { guards, emit, signal, pace } = this.#context;
@@ -101,7 +106,7 @@ export class Sender {
     await pace?.throttle.giveWay(source, stop);
     await pace?.throttle.giveWay(target, stop);
     const keys = ([] as Buffer[]).concat(...batches);
-    const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, next);
+    const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
     const batch = { database: way.database ?? 0, keys };
     const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
     const failure =
@@ -124,7 +129,7 @@ export class Sender {
     { source, target, sourceImports = false }: SenderEnds,
     way: Omit<MigrateWay, 'timeoutMs'>,
     batches: readonly (readonly Buffer[])[],
-    next: readonly Command[],
+    { next, prior }: Beside,
   ): Promise<Reply[]> {
     const { clock, moveOptions, guards, pace } = this.#context;
     const { spotCheck } = guards.of(target);
@@ -134,10 +139,11 @@ export class Sender {
     const asked = questions.flat();
     if (asked.length > 0) for (const end of [source, target]) pace?.throttle.noteOwn(end, ['PTTL']);
     const shared = { ...way, timeoutMs: Math.floor(moveOptions.timeoutMs / batches.length) };
-    const commands = [...asked, ...batches.map((keys) => migrateCommand(shared, keys)), ...next];
+    const commands = [...prior, ...asked, ...batches.map((keys) => migrateCommand(shared, keys)), ...next];
     const sentMs = clock.monotonicMs();
     const replies = await source.pipeline(commands, { timeoutMs: replyTimeoutMs(moveOptions.timeoutMs) });
     const nowMs = clock.monotonicMs();
+    replies.push(...replies.splice(0, prior.length));
     const found = samples.map((sample, index) =>
       presenceIn(sample, replies.splice(0, questions[index]?.length), sentMs, nowMs),
     );

@@ -225,7 +225,7 @@ export class SlotDrainer {
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
     const ends = { source: stream.in(database), target, lost, sourceImports: targetServes };
-    return this.#sender.send(ends, way, batches, next);
+    return this.#sender.send(ends, way, batches, { next });
   }
 
   /** Throws TemporaryError for temporary errors, a TribError for others. */
