@@ -1,3 +1,6 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import {
   check,
@@ -8,6 +11,7 @@ import {
   fix,
   type TribEvent,
 } from '../../src/index.ts';
+import { backup } from '../../src/operations/backup/run.ts';
 import {
   type ClusterOptions,
   startCluster,
@@ -108,6 +112,26 @@ describeOn(allEngines, (engine) => {
     );
     await run(fix({ seeds: [other] }));
     expect(await served(cluster)).toEqual(keys);
+  });
+
+  it('backup of a master that has lost data needs --partial', async () => {
+    const { master, replica, other } = await filled({ replicas: 1, ...on(engine) });
+    const work = mkdtempSync(join(tmpdir(), 'trib-lost-'));
+    onTestFinished(() => rmSync(work, { recursive: true, force: true }));
+    await detach(replica);
+    await master.restart({ data: false });
+    await untilFound([other], 'has lost data');
+    const options = { seeds: [other], dir: join(work, 'backup') };
+    const message = expect.stringContaining('has lost data');
+    await expect(run(backup(options))).rejects.toMatchObject({
+      code: 'unsafe',
+      message,
+      hint: expect.stringContaining(`trib fix ${other.address}`),
+    });
+    expect(existsSync(options.dir)).toBe(false);
+    const events = await run(backup({ ...options, partial: true }));
+    expect(events).toContainEqual({ type: 'note', severity: 'warning', message });
+    expect(events.at(-1)).toMatchObject({ ok: true });
   });
 
   it('failover to a replica that lacks keys needs --allow-data-loss', async () => {

@@ -9,6 +9,7 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import { type Finding, findProblems } from '../../cluster/health.ts';
+import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
@@ -44,6 +45,8 @@ export interface BackupOptions extends SeededOptions {
 /** A node that loads data or forks may be silent for long; a failed one closes its connection. */
 const silenceMs = 120_000;
 const progressEveryMs = 100;
+const savesPoorerCopy =
+  'A backup has only the keys of the master, and saving them may start that synchronization.';
 const ownersChanged = 'Slots changed owners during the backup, so keys may be missing.';
 
 /**
@@ -57,6 +60,10 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     const topology = yield* surveySettled({ pool, clock }, options.seeds);
     const findings = findProblems(topology);
     yield { type: 'checked', topology, findings };
+    const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
+    if (losses.length > 0 && options.partial !== true) throw lostData(losses);
+    for (const { message } of losses)
+      yield { type: 'note', severity: 'warning', message: `${message} ${savesPoorerCopy}` };
     const { shards, missing } = await chooseSources(topology, pool, clock);
     const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(findings)];
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
@@ -126,6 +133,14 @@ function whyNotWhole(findings: readonly Finding[]): string[] {
 function notWhole(reasons: readonly string[]): TribError {
   return new TribError('unsafe', `The cluster cannot be saved completely:\n  ${reasons.join('\n  ')}`, {
     hint: 'Wait until no slots move, or repair the cluster with trib fix. To save only the available data, add --partial.',
+  });
+}
+
+/** A replica without a link sends no snapshot, so its copy cannot be saved instead. */
+function lostData(losses: readonly Finding[]): TribError {
+  const remedies = describeRemedies(losses.flatMap((loss) => loss.remedies ?? []));
+  return new TribError('unsafe', [...losses.map(({ message }) => message), savesPoorerCopy].join(' '), {
+    hint: `Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
   });
 }
 
