@@ -118,4 +118,6 @@ export interface Verification {
   readonly changing: readonly string[];
   /** Keys of a backup outside the slots of their file, which were not compared; absent if there are none. */
   readonly strayKeys?: number;
+  /** Keys of a backup that have expired by the clock of the target, and were not compared; absent if there are none. */
+  readonly expiredKeys?: number;
 }

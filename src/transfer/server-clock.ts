@@ -4,6 +4,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import type { ClockOffset } from './clock-warnings.ts';
 
 export interface ServerClock {
   /** Unix ms, never ahead of the server. An unknown clock counts from 0, so that no key has expired by it. */
@@ -27,12 +28,39 @@ export async function clockOf(client: NodeClient, info: InfoFields, clock: Clock
   return { ...runningFrom(0), unknown: new TribError(code, message, { hint }) };
 }
 
+/** How far the clock is surely ahead of ours. `startMs`: our time before it was asked for. Undefined if it is unknown. */
+export function aheadOf({ nowMs, unknown }: ServerClock, startMs: number, clock: Clock): number | undefined {
+  if (unknown !== undefined) return undefined;
+  const serverMs = nowMs();
+  return Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), clock.nowMs()));
+}
+
+/** The clock of each server. Throws a TribError. */
+export function clocksOf(
+  clients: readonly NodeClient[],
+  clock: Clock,
+): Promise<(ServerClock & ClockOffset)[]> {
+  const startMs = clock.nowMs();
+  return Promise.all(
+    clients.map(async (client) => {
+      const found = await clockOf(client, await serverInfoOf(client), clock);
+      return { ...found, address: client.address, aheadMs: aheadOf(found, startMs, clock) };
+    }),
+  );
+}
+
 /** The clock that is furthest behind: a key that has expired by it has expired on every server. Throws a TribError. */
 export async function earliestClock(clients: readonly NodeClient[], clock: Clock): Promise<ServerClock> {
-  const clocks = await Promise.all(
-    clients.map(async (client) => clockOf(client, await serverInfoOf(client), clock)),
-  );
+  return earliestOf(await clocksOf(clients, clock));
+}
+
+export function earliestOf(clocks: readonly ServerClock[]): ServerClock {
   return clocks.reduce((earliest, other) => (other.nowMs() < earliest.nowMs() ? other : earliest));
+}
+
+/** The clock that is furthest ahead: a key that is alive by it is alive on every server. */
+export function latestOf(clocks: readonly ServerClock[]): ServerClock {
+  return clocks.reduce((latest, other) => (other.nowMs() > latest.nowMs() ? other : latest));
 }
 
 /** Throws a TribError. */

@@ -15,6 +15,7 @@ import { type Clock, systemClock } from '../../src/core/clock.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
+import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import type { TribEvent } from '../../src/runtime/events.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -108,6 +109,29 @@ describe('A backup of redis-cli', () => {
     });
     await cluster.masterOf('c').call('SET', 'c', 'deleted');
     expect((await verified()).result).toMatchObject({ differences: [{ name: 'c', kind: 'extra' }] });
+  });
+
+  it.each<[string, string[], string]>([
+    [
+      'keys of slots that are empty in the file of their owner',
+      [string('a', 'new'), ...[1, 2, 3, 4].map((n) => string(`{c}${n}`, 'moved'))],
+      `${high} has 4 keys of slots ${keySlot('c')}`,
+    ],
+    ['only keys outside its slots', [string('b', 'other')], `All keys of ${high} are outside its slots`],
+  ])('needs --partial if a file has %s', async (_, items, text) => {
+    write(high, ...items);
+    await expectRefusal(text);
+    await expect(restored({ dir: join(dir, high) })).rejects.toThrow(text);
+    expect((await restored({ partial: true })).warnings).toContain(text);
+    expect((await verified({ partial: true })).result).toMatchObject({ differenceCount: 0 });
+  });
+
+  it('is restored with the keys of moved slots once nodes.json is gone', async () => {
+    write(high, string('c', 'moved'));
+    await expect(restored()).rejects.toMatchObject({ hint: expect.stringContaining('move nodes.json out') });
+    rmSync(join(dir, 'nodes.json'));
+    await restored();
+    expect(await contents()).toEqual({ b: 'new', c: 'moved' });
   });
 
   it('leaves them out of a file that is named alone', async () => {
@@ -259,6 +283,64 @@ describe('Files without a description', () => {
     appendFileSync(join(dir, 'dump.rdb'), 'f');
     await restored();
     expect((await verified()).result).toMatchObject({ keys: 1, differenceCount: 0 });
+  });
+});
+
+describe('A file with bytes after its checksum', () => {
+  function summed(...items: string[]): string {
+    const body = `REDIS0009${items.join('')}\xff`;
+    const { low, high } = new Crc64().update(Buffer.from(body, 'latin1'));
+    const sum = Buffer.alloc(8);
+    sum.writeUInt32LE(low, 0);
+    sum.writeUInt32LE(high, 4);
+    return body + sum.toString('latin1');
+  }
+  const newer = summed(string('a', 'new'));
+  const rest = summed(string('a', 'old'), string('b', 'old'), string('c', 'old')).slice(newer.length);
+  const restWithoutSum = rest.slice(0, -8) + '\0'.repeat(8);
+  const put = (bytes: string): void => writeFileSync(join(dir, 'dump.rdb'), bytes, 'latin1');
+
+  it.each([rest, restWithoutSum, 'x'])('is read up to there, with a warning (%#)', async (bytes) => {
+    put(newer + bytes);
+    const warnings = expect.stringContaining(`Ignored: ${bytes.length} byte`);
+    expect(await restored()).toMatchObject({ warnings, result: { written: 1 } });
+    expect(await verified()).toMatchObject({ warnings, result: { keys: 1, differenceCount: 0 } });
+  });
+
+  it.each([
+    ['damage', newer.replace('new', 'now') + rest, 'checksum is wrong', 'failed'],
+    [
+      'damage and zeros at the end',
+      newer.replace('new', 'now') + restWithoutSum,
+      'checksum is wrong',
+      'failed',
+    ],
+    ['a cut', newer.slice(0, -3) + rest, 'checksum is wrong', 'failed'],
+    ['another file', newer + summed(string('b', '2')), 'another RDB file follows', 'failed'],
+    ['a mark and another file', newer + lowId + newer, 'another RDB file follows', 'failed'],
+    ['commands', `${newer}*2\r\n$3\r\nDEL\r\n$1\r\na\r\n`, 'append only file', 'unsafe'],
+  ])('is refused with %s', async (_, bytes, text, code) => {
+    put(bytes);
+    await expectRefusal(text, code);
+  });
+});
+
+it('Keys that a clock far ahead lets expire are missing beside a live source, and not compared with files', async () => {
+  await using ahead = await startCluster({ masters: 1, clock: 'manual' });
+  await ahead.advance(300_000);
+  await cluster.masterOf('a').call('SET', 'a', 'v', 'EX', 240);
+  await cluster.masterOf('b').call('SET', 'b', 'v');
+  await outcomeOf(backup({ seeds: cluster.addresses, dir }));
+  const seeds = ahead.addresses;
+  const warnings = expect.stringContaining('5 min ahead of that of this machine');
+  expect(await restored({ seeds })).toMatchObject({ warnings, result: { written: 1, expired: 1 } });
+  expect(await verified({ seeds })).toMatchObject({
+    warnings,
+    result: { keys: 1, expiredKeys: 1, differenceCount: 0 },
+  });
+  expect(await verified({ seeds, source: cluster.addresses, maxLagMs: 0 })).toMatchObject({
+    warnings: expect.stringContaining('keys expire 5 min earlier on the target'),
+    result: { differences: [{ name: 'a', kind: 'missing' }] },
   });
 });
 

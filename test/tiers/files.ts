@@ -10,7 +10,7 @@ export const unitFiles = [
   'cli/{go-on,run-record,seeds,dialects/redis-trib,terminal/lines,terminal/problems}',
   'client/command',
   'core/!(platform)',
-  '{transfer/batch-size,transfer/copy-difference,transfer/pipelines,runtime/channel,runtime/jobs/pace,runtime/throttle/*,steps/key-queue,engine/side-by-side,engine/judge-keys}',
+  '{transfer/batch-size,transfer/clock-warnings,transfer/copy-difference,transfer/pipelines,runtime/channel,runtime/jobs/pace,runtime/throttle/*,steps/key-queue,engine/side-by-side,engine/judge-keys}',
   'operations/{plans/*,promotion,topology-file,watch/draw,watch/state}',
   'node/clients/{acl/rules,pubsub/model}',
   'node/cluster/{atomic/slot-sender,bus/election}',

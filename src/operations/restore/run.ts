@@ -15,6 +15,8 @@ import { surveySettled } from '../../runtime/settle.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
 import { verifyFiles } from '../../transfer/backup/verify-files.ts';
+import { clockWarnings } from '../../transfer/clock-warnings.ts';
+import { clocksOf } from '../../transfer/server-clock.ts';
 import { planRestore } from './plan.ts';
 
 export interface RestoreOptions extends SeededOptions {
@@ -38,16 +40,23 @@ const progressEveryMs = 100;
  */
 export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
-    const listing = await listFiles(options.dir, options.partial ?? false);
+    const { partial = false } = options;
+    const listing = await listFiles(options.dir, partial);
     // Slots may be moving, as long as the nodes come to agree.
     const topology = yield* surveySettled(tools, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     // planRestore refuses a cluster with an unreachable master.
     const masters = slotHolders(topology).filter(({ view }) => view !== undefined);
+    const clocks = await clocksOf(
+      masters.map((master) => tools.pool.at(master)),
+      tools.clock,
+    );
+    for (const message of clockWarnings(clocks, 'the cluster'))
+      yield { type: 'note', severity: 'warning', message };
     const holdable = masters.length === 0 ? undefined : await Holdable.in(masters, tools.pool, tools.clock);
     const check = (key: RdbKey): Promise<void> | undefined =>
       options.onlyDb0 === true && key.db !== 0 ? undefined : holdable?.check(key);
-    const files = yield* verify(listing, check, tools);
+    const files = yield* verify(listing, partial, check, tools);
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
     const plan = planRestore(topology, {
@@ -62,12 +71,14 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
 
 function verify(
   listing: Listing,
+  partial: boolean,
   check: (key: RdbKey) => Promise<void> | undefined,
   { clock }: Tools,
 ): AsyncGenerator<TribEvent, FoundFile[]> {
   let reportedMs = 0;
   return channel<TribEvent, FoundFile[]>((emit) =>
     verifyFiles(listing, {
+      partial,
       check,
       warn: (message) => emit({ type: 'note', severity: 'warning', message }),
       onBytes: (file, bytes) => {

@@ -2,7 +2,6 @@
 import { whyNoStream } from '../../client/replication-link.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
-import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
@@ -20,6 +19,7 @@ import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
 import { type Ends, openSource, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
 import { SourceLock } from '../../steps/sync-keys/lock.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
+import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 
 export interface SyncOptions extends SeededOptions, SourceAddress {
@@ -41,8 +41,6 @@ export interface SyncOptions extends SeededOptions, SourceAddress {
 }
 
 export type ReleaseOptions = OperationOptions & SourceAddress;
-
-const maxClockDifferenceMs = 1000;
 
 /**
  * Ends with a "finished" event. Throws a TribError: "unsafe" if the target has other keys or cannot hold a key, "auth"
@@ -183,9 +181,7 @@ function* warningsOf(step: SyncKeys, { source, target, scope }: Ends, start: Sta
         : `Keys of the target that match ${scope.match}`;
     yield `${which} will be overwritten or deleted.`;
   }
-  const aheadMs = target.clockAheadMs - source.clockAheadMs;
-  if (Math.abs(aheadMs) > maxClockDifferenceMs)
-    yield `The clocks differ: keys expire ${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'earlier' : 'later'} on the target.`;
+  yield* clocksBetween(source.clocks, target.clocks);
   if (step.readsStream && source.shards.some(({ info }) => info.has('min_slaves_good_slaves')))
     yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
 }

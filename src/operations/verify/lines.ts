@@ -40,10 +40,14 @@ function resultLines(
   { paint }: Session,
 ): string[] | undefined {
   if (event.type !== 'verified') return undefined;
-  const { keys, differenceCount, differences, changingCount, changing } = event;
+  const { keys, differenceCount, differences, changingCount, changing, expiredKeys } = event;
   const undecided = `${counted(changingCount, 'key')} kept changing on both sides, and can be compared only while writes are stopped:`;
   const lines =
     changingCount === 0 ? [] : [`${paint('yellow', warning)} ${undecided}`, ...keyLines(changing)];
+  if (expiredKeys !== undefined)
+    lines.push(
+      `${paint('yellow', warning)} Not compared: ${counted(expiredKeys, 'key')} of the backup, expired by the clock of the target.`,
+    );
   const compared = counted(keys, 'key');
   if (differenceCount === 0) return [...lines, `${paint('green', ok)} No difference in ${compared}.`];
   const more = differenceCount - maxShown;

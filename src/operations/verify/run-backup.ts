@@ -3,9 +3,8 @@ import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { KeyChecksums } from '../../transfer/backup/key-checksums.ts';
 import { readKeysOf } from '../../transfer/backup/verify.ts';
-import { readKeys } from '../../transfer/live/read-keys.ts';
+import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
-import type { Entry } from '../../transfer/write/entries.ts';
 import type { Findings } from './run-findings.ts';
 import type { Reading } from './run-reading.ts';
 
@@ -24,16 +23,17 @@ export async function compareBackup(
     for await (const { keys } of readKeysOf(file)) {
       const saved = keys.filter((key) => scope.has(key));
       const found = await reading.patiently(() => readKeys(target, saved));
-      const { nowMs } = target;
       for (const [index, entry] of saved.entries()) {
         inFiles.add(entry);
-        const kind = findings.differenceBetween(entry, found[index] as Entry, nowMs);
+        const copy = found[index] as ReadKey;
+        const kind = findings.differenceBetween(entry, copy, target.nowMsOn(copy.moment.address) ?? 0);
         if (kind !== undefined) findings.addDifference(nameOfKey(entry), kind);
+        else if (copy.object === undefined) findings.expiredKeys++;
       }
       reading.count(saved.length);
     }
   }
-  findings.keys += inFiles.size;
+  findings.keys += inFiles.size - findings.expiredKeys;
   for await (const names of reading.keysOf(target)) {
     for (const name of names.filter((each) => !inFiles.has(each))) {
       findings.keys++;

@@ -13,6 +13,7 @@ export class Findings {
   readonly #ttlToleranceMs: number;
   keys = 0;
   strayKeys = 0;
+  expiredKeys = 0;
 
   constructor(ttlToleranceMs: number) {
     this.#ttlToleranceMs = ttlToleranceMs;
@@ -50,6 +51,7 @@ export class Findings {
       changingCount: this.#changing.size + this.#unnamed.changing,
       changing: [...this.#changing].sort(),
       ...(this.strayKeys > 0 && { strayKeys: this.strayKeys }),
+      ...(this.expiredKeys > 0 && { expiredKeys: this.expiredKeys }),
     };
   }
 }

@@ -4,7 +4,15 @@ import { delay } from '../../core/clock.ts';
 import { oneAhead } from '../../core/one-ahead.ts';
 import type { DataDifference } from '../../plan/reports.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
-import { absentFrom, portionsOf, readKeys, type SizedKey, sizesOf } from '../../transfer/live/read-keys.ts';
+import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
+import {
+  absentFrom,
+  portionsOf,
+  type ReadKey,
+  readKeys,
+  type SizedKey,
+  sizesOf,
+} from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import type { Entry } from '../../transfer/write/entries.ts';
 import type { Findings } from './run-findings.ts';
@@ -38,9 +46,9 @@ export async function compareLive(
       const [onSource, onTarget] = await reading.patiently(() =>
         Promise.all([readKeys(source, portion), readKeys(target, portion)]),
       );
-      const nowMs = Math.max(source.nowMs, target.nowMs);
       for (const [index, key] of portion.entries()) {
-        const [from, to] = [onSource[index] as Entry, onTarget[index] as Entry];
+        const [from, to] = [onSource[index] as ReadKey, onTarget[index] as ReadKey];
+        const nowMs = commonTime(source.nowMsOn(from.moment.address), target.nowMsOn(to.moment.address));
         const kind = findings.differenceBetween(from, to, nowMs);
         if (kind === undefined) continue;
         const digests = [digestOf(from), digestOf(to)];
@@ -88,6 +96,12 @@ export async function compareLive(
     if (suspects.length >= maxSuspects) await decide();
   }
   await decide();
+}
+
+/** What has expired by this time is ignored. A clock that is far ahead excuses nothing that clients see on the other side. */
+function commonTime(one: number | undefined, other: number | undefined): number {
+  if (one === undefined || other === undefined) return one ?? other ?? 0;
+  return Math.min(Math.max(one, other), Math.min(one, other) + clockToleranceMs);
 }
 
 function digestOf({ object, expireAtMs }: Entry): string {

@@ -17,6 +17,7 @@ import {
 } from '../../steps/sync-keys/functions.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
 import { verifyFiles } from '../../transfer/backup/verify-files.ts';
+import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './run-backup.ts';
 import { Findings } from './run-findings.ts';
@@ -80,6 +81,11 @@ async function withSource(
 ): Promise<void> {
   const { maxLagMs = defaultMaxLagMs, functions = true } = options;
   const reading = new Reading([ends.target, ends.source], ends.scope, access);
+  const [from, to] = [ends.source.clocks, ends.target.clocks];
+  warnOf(
+    [...clocksBetween(from, to), ...clockWarnings(from, 'the source'), ...clockWarnings(to, 'the target')],
+    access,
+  );
   if (functions) {
     let differences: LibraryDifference[] = [];
     await pollFor(access.clock, { timeoutMs: maxLagMs, pauseMs: libraryPauseMs }, async () => {
@@ -99,12 +105,12 @@ async function withBackup(
   findings: Findings,
   access: Access,
 ): Promise<void> {
-  const listing = await listFiles(dir, options.partial ?? false);
+  const { partial = false } = options;
+  const listing = await listFiles(dir, partial);
   const ends = { target: await openDataSet(options.seeds, access), scope: new Scope(options) };
   try {
-    const files = await verifyFiles(listing, {
-      warn: (message) => access.emit({ type: 'note', severity: 'warning', message }),
-    });
+    const files = await verifyFiles(listing, { partial, warn: (message) => warnOf([message], access) });
+    warnOf(clockWarnings(ends.target.clocks, 'the target'), access);
     const reading = new Reading([ends.target], ends.scope, access);
     if (options.functions !== false)
       addLibraries(await reading.patiently(() => compareLibraries(librariesIn(files), ends)), findings);
@@ -112,6 +118,10 @@ async function withBackup(
   } finally {
     ends.target.close();
   }
+}
+
+function warnOf(messages: readonly string[], { emit }: Access): void {
+  for (const message of messages) emit({ type: 'note', severity: 'warning', message });
 }
 
 function addLibraries(differences: readonly LibraryDifference[], findings: Findings): void {

@@ -20,14 +20,23 @@ export type RdbItem =
   | { readonly kind: 'key'; readonly key: RdbKey }
   | { readonly kind: 'function'; readonly code: string };
 
+interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> {
+  /** Count bytes after the end of the file instead of refusing them. */
+  readonly allowsRest?: boolean;
+}
+
 export class RdbScanner {
   /** The auxiliary fields "ctime" and "repl-id", once they are read. */
   readonly aux = new Map<string, string>();
   #items: RdbItem[] = [];
   #declaredKeys = 0;
+  #fileBytes = 0;
+  #restBytes = 0;
+  readonly #allowsRest: boolean;
   readonly #walk: RdbWalk;
 
-  constructor(options: Partial<Pick<WalkOptions, 'anyVersion' | 'checksum'>> = {}) {
+  constructor({ allowsRest = false, ...options }: ScanOptions = {}) {
+    this.#allowsRest = allowsRest;
     this.#walk = new RdbWalk(
       {
         aux: (name, value) => {
@@ -48,6 +57,12 @@ export class RdbScanner {
     return this.#walk.hasUnknownVersion;
   }
 
+  /** The bytes after the end of the file, and whether a checksum proves that it ends there. Undefined if there are none. */
+  get rest(): { readonly at: number; readonly bytes: number; readonly isEndChecked: boolean } | undefined {
+    if (this.#restBytes === 0) return undefined;
+    return { at: this.#fileBytes, bytes: this.#restBytes, isEndChecked: this.#walk.isChecked };
+  }
+
   /** Keys in the databases that were begun, according to the file. */
   get declaredKeys(): number {
     return this.#declaredKeys;
@@ -63,7 +78,10 @@ export class RdbScanner {
    * RdbError.
    */
   feed(chunk: Buffer): RdbItem[] {
-    if (this.#walk.feed(chunk) < chunk.length) throw new RdbError('there is data after its end');
+    const used = this.#walk.feed(chunk);
+    this.#fileBytes += used;
+    this.#restBytes += chunk.length - used;
+    if (used < chunk.length && !this.#allowsRest) throw new RdbError('there is data after its end');
     const items = this.#items;
     this.#items = [];
     return items;

@@ -79,6 +79,7 @@ export class RdbWalk {
   #version = 0;
   #family: Family = 'redis';
   #done = false;
+  #isChecked = false;
   /** Buffer with the bytes of an incomplete item. Only the first #heldBytes are used. */
   #held: Buffer = Buffer.alloc(0);
   #heldBytes = 0;
@@ -97,6 +98,11 @@ export class RdbWalk {
   /** True after the whole file is read and its checksum verified. */
   get done(): boolean {
     return this.#done;
+  }
+
+  /** True if the file has a checksum, and it was found to be right. */
+  get isChecked(): boolean {
+    return this.#isChecked;
   }
 
   /** The RDB version; 0 until the header is read. */
@@ -231,6 +237,7 @@ export class RdbWalk {
         this.#crc.update(reader.bytes, 0, end);
         if (low !== this.#crc.low || high !== this.#crc.high)
           throw new RdbChecksumError('its checksum is wrong: it is damaged');
+        this.#isChecked = true;
       }
     }
     this.#done = true;

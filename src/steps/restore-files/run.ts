@@ -6,6 +6,7 @@
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
@@ -15,7 +16,7 @@ import { describedFile } from '../../transfer/backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
-import { earliestClock } from '../../transfer/server-clock.ts';
+import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
 
@@ -35,16 +36,28 @@ export async function restoreFiles(
   const files = await Promise.all(planned.map(withSlots));
   const router = await openRouter(context.pool, masters);
   const payloadVersion = commonPayloadVersion(await formatsOf(context.pool, masters));
-  const { nowMs, unknown } = await earliestClock(
+  const clocks = await clocksOf(
     masters.map((master) => context.pool.at(master)),
     context.clock,
   );
+  const { nowMs, unknown } = earliestOf(clocks);
+  const latestMs = latestOf(clocks).nowMs;
   if (unknown !== undefined && !takesRestoreOptions(payloadVersion)) throw unknown;
   const rejected = new Map<string, string>();
   const onUnreadable = (entry: Entry, reply: string): void => void rejected.set(nameOfKey(entry), reply);
   const { replace } = context.moveOptions;
-  const writer = new KeyWriter({ router, payloadVersion, replace, nowMs, onUnreadable }, context);
-  const restoring = new Restoring({ files, allDatabases, payloadVersion, nowMs }, writer, context);
+  const writer = new KeyWriter({ router, payloadVersion, replace, nowMs, latestMs, onUnreadable }, context);
+  const hasExpired = ({ key, expireAtMs }: Entry): boolean => {
+    // Older servers get the remaining time, which no clock cuts short.
+    if (expireAtMs === -1 || expireAtMs > latestMs() || !takesRestoreOptions(payloadVersion)) return false;
+    const owner = router.of(keySlot(key));
+    return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
+  };
+  const restoring = new Restoring(
+    { files, allDatabases, payloadVersion, nowMs, hasExpired },
+    writer,
+    context,
+  );
   const { written, already, expired, strayKeys, differing } = await restoring.run();
   await untilReplicated(context);
   // The files of a plan may contain the same key.
@@ -76,8 +89,10 @@ interface Request {
   readonly allDatabases: boolean;
   /** The newest payload version that every master accepts. */
   readonly payloadVersion: number;
-  /** Unix ms on the clock of the masters. */
+  /** Unix ms on the master whose clock is furthest behind. */
   readonly nowMs: () => number;
+  /** True if the master of the key would accept it and let it expire at once. */
+  readonly hasExpired: (entry: Entry) => boolean;
 }
 
 class Restoring {
@@ -135,7 +150,7 @@ class Restoring {
         if (key.db !== 0 && !this.#request.allDatabases) continue;
         this.#read++;
         const entry = entryFor(this.#request.payloadVersion, key, nowMs);
-        if (entry.object === undefined) this.#expired++;
+        if (entry.object === undefined || this.#request.hasExpired(entry)) this.#expired++;
         else if (!this.#writer.add(entry)) await this.#writer.drain();
       }
       if (clock.monotonicMs() - this.#reportedMs > progressEveryMs) this.#reportProgress();

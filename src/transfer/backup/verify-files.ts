@@ -2,10 +2,13 @@
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import type { Listing } from './list-files.ts';
+import { type CountedFile, checkStrayKeys } from './moved-slots.ts';
 import { OneSet } from './one-set.ts';
 import { verifyFile } from './verify.ts';
 
 export interface Verifying {
+  /** Leave out keys outside the slots of their file even if these may have moved. */
+  readonly partial: boolean;
   readonly warn: (message: string) => void;
   readonly onBytes?: (file: string, bytes: number) => void;
   /** Gets each key of a file's slots. The verification waits for the promise that it may return. */
@@ -16,10 +19,11 @@ export interface Verifying {
 /** Throws a TribError. */
 export async function verifyFiles(
   { files, warnings }: Listing,
-  { warn, onBytes, check, onFile }: Verifying,
+  { partial, warn, onBytes, check, onFile }: Verifying,
 ): Promise<FoundFile[]> {
   const set = new OneSet(files);
   const all: FoundFile[] = [];
+  const counts: CountedFile[] = [];
   for (const listed of files) {
     const verified = await verifyFile(
       listed,
@@ -29,13 +33,14 @@ export async function verifyFiles(
         return check?.(key);
       },
     );
-    const { found, origin } = verified;
+    const { found, origin, bySlot } = verified;
+    counts.push({ ...listed, ...bySlot });
     set.addFile({ ...listed, ...origin, bytes: found.bytes });
     for (const message of verified.warnings) warn(message);
     onFile?.(found);
     all.push(found);
   }
   await set.end();
-  for (const message of warnings) warn(message);
+  for (const message of [...warnings, ...checkStrayKeys(counts, partial)]) warn(message);
   return all;
 }

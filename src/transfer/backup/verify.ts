@@ -19,6 +19,8 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { beginsAppendOnly, needsReplay, stemOf } from './append-only.ts';
 import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
+import type { KeysBySlot } from './moved-slots.ts';
+import { judgeRest } from './rest-of-file.ts';
 
 const chunkBytes = 256 * 1024;
 
@@ -29,6 +31,14 @@ export interface Origin {
   readonly replicationId: string | undefined;
 }
 
+interface Verified {
+  readonly found: FoundFile;
+  readonly origin: Origin;
+  /** Empty if the slots of the file are unknown. */
+  readonly bySlot: KeysBySlot;
+  readonly warnings: readonly string[];
+}
+
 /**
  * Throws a TribError that names the file and its fault. Calls `check` for every key of the file's slots, and waits for
  * the promise that it may return.
@@ -37,9 +47,9 @@ export async function verifyFile(
   { file, expected, slots, warning }: ListedFile,
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined,
-): Promise<{ readonly found: FoundFile; readonly origin: Origin; readonly warnings: readonly string[] }> {
+): Promise<Verified> {
   const modifiedMs = await modifiedAt(file);
-  const { bytes, sha256 } = await readSums(file, (done) => onBytes(done / 2)).catch(
+  const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
       const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
       throw mayHaveCommands ? await needsReplay(file, [file]) : error;
@@ -52,18 +62,24 @@ export async function verifyFile(
     );
   }
   let [keys, otherKeys, strayKeys] = [0, 0, 0];
-  const isOwn = isKeyOf(slots);
+  const own = slots && SlotSet.fromRanges(slots);
+  const bySlot = { own: new SlotSet(), stray: new Map<number, number>() };
   const functions: string[] = [];
-  const scanner = scannerOfSummedFile();
+  const scanner = scannerOf({ checksum: !endsWithChecksum });
   for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2), scanner)) {
     for (const item of items) {
       if (item.kind === 'function') {
         functions.push(item.code);
         continue;
       }
-      if (!isOwn(item.key)) {
-        strayKeys++;
-        continue;
+      if (own !== undefined) {
+        const slot = keySlot(item.key.key);
+        if (!own.has(slot)) {
+          strayKeys++;
+          bySlot.stray.set(slot, (bySlot.stray.get(slot) ?? 0) + 1);
+          continue;
+        }
+        bySlot.own.add(slot);
       }
       if (item.key.db === 0) keys++;
       else otherKeys++;
@@ -72,6 +88,10 @@ export async function verifyFile(
     }
   }
   const warnings = warning === undefined ? [] : [warning];
+  if (scanner.rest !== undefined)
+    warnings.push(
+      await judgeRest(file, scanner.rest).catch((error: unknown) => Promise.reject(asDamage(file, error))),
+    );
   if (scanner.hasUnknownVersion)
     warnings.push(
       `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
@@ -97,6 +117,7 @@ export async function verifyFile(
       savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
       replicationId: scanner.aux.get('repl-id'),
     },
+    bySlot,
     warnings,
   };
 }
@@ -134,15 +155,15 @@ export async function refuseChanged(verified: VerifiedFile): Promise<void> {
   });
 }
 
-function scannerOfSummedFile(): RdbScanner {
-  return new RdbScanner({ anyVersion: true, checksum: false });
+function scannerOf({ checksum }: { readonly checksum: boolean }): RdbScanner {
+  return new RdbScanner({ anyVersion: true, allowsRest: true, checksum });
 }
 
 /** Reads the items of a verified file in order, one chunk at a time. Throws a TribError. */
 export async function* readItems(
   file: string,
   onBytes: (bytes: number) => void = () => {},
-  scanner = scannerOfSummedFile(),
+  scanner = scannerOf({ checksum: false }),
 ): AsyncGenerator<readonly RdbItem[], void> {
   try {
     for await (const { rdb } of chunksOf(file, onBytes)) yield scanner.feed(rdb);
@@ -157,10 +178,35 @@ export async function* readItems(
   }
 }
 
+/** Throws a TribError unless the last bytes are the right checksum or none, or the file has a valid end before them. */
+async function checkSums(
+  file: string,
+  onBytes: (bytes: number) => void,
+): Promise<{ bytes: number; sha256: string; endsWithChecksum: boolean }> {
+  const { checksum, ...sums } = await readSums(file, onBytes);
+  try {
+    return { ...sums, endsWithChecksum: checksum.end() };
+  } catch (error) {
+    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file))) throw asDamage(file, error);
+    return { ...sums, endsWithChecksum: false };
+  }
+}
+
+/** True if the file is valid up to an end before its last byte. Only parsing finds that end. */
+async function endsEarlier(file: string): Promise<boolean> {
+  const scanner = scannerOf({ checksum: true });
+  try {
+    for await (const _ of readItems(file, undefined, scanner)) if (scanner.rest !== undefined) return true;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+  }
+  return false;
+}
+
 async function readSums(
   file: string,
   onBytes: (bytes: number) => void,
-): Promise<{ bytes: number; sha256: string }> {
+): Promise<{ bytes: number; sha256: string; checksum: RdbFileChecksum }> {
   const [sha256, checksum] = [createHash('sha256'), new RdbFileChecksum()];
   let bytes = 0;
   try {
@@ -169,11 +215,10 @@ async function readSums(
       sha256.update(chunk);
       bytes += chunk.length;
     }
-    checksum.end();
   } catch (error) {
     throw asDamage(file, error);
   }
-  return { bytes, sha256: sha256.digest('hex') };
+  return { bytes, sha256: sha256.digest('hex'), checksum };
 }
 
 /** `rdb`: the chunk without the mark of a diskless transfer. */

@@ -14,11 +14,12 @@ import { allEnded } from '../../core/all-ended.ts';
 import { delay } from '../../core/clock.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
-import { clockOf } from '../server-clock.ts';
+import type { ClockOffset } from '../clock-warnings.ts';
+import { aheadOf, clockOf } from '../server-clock.ts';
 import { groupByPlace, type KeyName } from '../write/entries.ts';
 import { finderFor } from './find-shards.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
@@ -58,10 +59,9 @@ export class DataSet {
   #signature = '';
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<readonly Shard[]> | undefined;
-  #isClockKnown = true;
   looks = 0;
-  /** How far the clock of the servers is ahead of ours. */
-  clockAheadMs = 0;
+  /** The clock of each master at the last look. */
+  clocks: readonly ClockOffset[] = [];
   /** Called before the replies of a master are used. May throw. */
   onRead: (position: Position) => void = () => {};
 
@@ -107,7 +107,16 @@ export class DataSet {
 
   /** The time by which the servers let keys expire; 0 if they do not report it. */
   get nowMs(): number {
-    return this.#isClockKnown ? this.pool.clock.nowMs() + this.clockAheadMs : 0;
+    return this.#timeBy(this.clocks[0]) ?? 0;
+  }
+
+  /** The time by which one master lets keys expire; undefined if it does not report it. */
+  nowMsOn(master: Address): number | undefined {
+    return this.#timeBy(this.clocks.find(({ address }) => sameAddress(address, master)) ?? this.clocks[0]);
+  }
+
+  #timeBy(offset: ClockOffset | undefined): number | undefined {
+    return offset?.aheadMs === undefined ? undefined : this.pool.clock.nowMs() + offset.aheadMs;
   }
 
   /** Queries the masters; the result is never older than the call. Throws a TribError. */
@@ -159,17 +168,20 @@ export class DataSet {
     const signature = JSON.stringify(shards.map(({ id, slots, importing }) => [id, slots, importing]));
     if (signature !== this.#signature) this.#mapSlots(shards);
     this.#signature = signature;
-    await this.#readClock(shards[0] as Shard, startMs);
+    await this.#readClocks(shards, startMs);
     return shards;
   }
 
-  /** `startMs`: our time before the shard's INFO was requested. */
-  async #readClock(shard: Shard, startMs: number): Promise<void> {
+  /** `startMs`: our time before the INFO of the shards was requested. */
+  async #readClocks(shards: readonly Shard[], startMs: number): Promise<void> {
     const { clock } = this.pool;
-    const serverClock = await clockOf(this.pool.at(shard), shard.info, clock);
-    this.#isClockKnown = serverClock.unknown === undefined;
-    const serverMs = this.#isClockKnown ? serverClock.nowMs() : startMs;
-    this.clockAheadMs = Math.trunc(serverMs - Math.min(Math.max(serverMs, startMs), clock.nowMs()));
+    this.clocks = await Promise.all(
+      shards.map(async (shard) => {
+        const client = this.pool.at(shard);
+        const aheadMs = aheadOf(await clockOf(client, shard.info, clock), startMs, clock);
+        return { address: client.address, aheadMs };
+      }),
+    );
   }
 
   #mapSlots(shards: readonly Shard[]): void {

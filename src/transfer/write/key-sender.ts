@@ -40,6 +40,8 @@ interface Place {
 
 export interface Destination extends Encoding {
   readonly router: KeyRouter;
+  /** Unix ms on the master whose clock is furthest ahead, if that may be later than `nowMs`. */
+  readonly latestMs?: () => number;
   /** Receives the keys whose values a master cannot read. */
   readonly onUnreadable: (entry: Entry, reply: string) => void;
 }
@@ -185,7 +187,7 @@ export class KeySender {
       .pick(entries)
       .filter((entry) => entry.object !== undefined && String(replies[entries.indexOf(entry)]) === 'OK');
     // If the clock of the server is unknown, it counts from 0.
-    const nowMs = Math.max(this.#destination.nowMs(), clock.nowMs());
+    const nowMs = Math.max((this.#destination.latestMs ?? this.#destination.nowMs)(), clock.nowMs());
     const sample = picked.map(({ db, key, expireAtMs }) => ({
       database: db,
       key: Buffer.from(key, 'latin1'),
