@@ -191,7 +191,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       // Nothing shows any more whether the replica that has replaced it had all its writes.
       const caveat =
         node.role === 'master' && saves.length === 0
-          ? '. Copy its files first: it overwrites any writes that its replica has missed'
+          ? ', after you have copied its files: it overwrites any writes that its replica has missed'
           : '';
       const start: Remedy[] = [...saves, { action: 'start', text: `Start ${name} again${caveat}`, nodes }];
       return isRemovable(topology, node)

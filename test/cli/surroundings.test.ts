@@ -32,7 +32,7 @@ it('runs without HOME under an unknown user ID', async () => {
   const { code, stdout, stderr } = await shell(
     `unset HOME SHELL XDG_CACHE_HOME XDG_STATE_HOME NODE_DISABLE_COMPILE_CACHE
      trib check --wrong; [ $? = 2 ] && trib --help && trib completion bash && ${moveOneSlot}`,
-    "const os = require('node:os'); os.homedir = os.userInfo = () => { throw new Error('ENOENT'); };",
+    "const os = require('node:os'); os.homedir = os.userInfo = () => { throw Object.assign(new Error('ENOENT'), { code: 'ERR_SYSTEM_ERROR' }); };",
   );
   expect(stdout + stderr).toContain('Cannot save the plan: neither HOME nor XDG_STATE_HOME is set.');
   expect(code).toBe(0);

@@ -35,14 +35,14 @@ export class Watch {
   }
 
   /** The first `most` times of each command on each node, and its last. */
-  points(most: number): Point[] {
+  points(most: number): (Point & { readonly isLast: boolean })[] {
     return [...this.counts].flatMap(([name, count]) => {
       const [, node, command = ''] = /^(\d+) (.*)/.exec(name) ?? [];
       const turns = new Set([
         ...Array.from({ length: Math.min(most, count) }, (_, index) => index + 1),
         count,
       ]);
-      return [...turns].map((turn) => ({ node: Number(node), command, turn }));
+      return [...turns].map((turn) => ({ node: Number(node), command, turn, isLast: turn === count }));
     });
   }
 

@@ -54,7 +54,9 @@ async function search(name: string, start: Start): Promise<void> {
   expect([healthy.code, healthy.wrong]).toEqual([0, undefined]);
   const all = healthy.watch
     .points(turns)
-    .flatMap((point) => faults.map((fault): Failure => ({ ...point, fault })))
+    .flatMap((point) => faults.map((fault) => ({ ...point, fault })))
+    // At its last turn, a command that is denied once is denied for good.
+    .filter(({ fault, isLast }) => fault !== 'revoked' || !isLast)
     .filter((failure) => only.test(describe(failure)));
   const random = seededRandom(sampleSeed);
   const left = isAll

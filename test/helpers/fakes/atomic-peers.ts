@@ -101,6 +101,7 @@ export class AtomicPeers {
     if (line.startsWith('COMMAND INFO')) return this.#commandInfo(end, words.slice(2));
     if (line.startsWith('CLUSTER COUNTKEYSINSLOT')) return `:${words[2]}\r\n`;
     if (line === 'CLUSTER GETSLOTMIGRATIONS') return this.#list(end);
+    if (words[1] === 'INFO') return bulk('cluster_state:ok\r\n');
     if (end !== 'source') return `-ERR unknown subcommand '${words[1]}'\r\n`;
     const start = /^CLUSTER MIGRATESLOTS SLOTSRANGE ([\d ]+) NODE (\w+)$/.exec(line);
     if (start?.[2] === ids.target.toUpperCase()) return this.refusal ?? this.#started(start[1] ?? '');
