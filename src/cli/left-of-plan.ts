@@ -25,7 +25,7 @@ export function slotsAtTarget(plan: Plan, topology: Topology): SlotSet {
   const doubtful = slotsInDoubt(topology);
   const owners = slotOwners(topology);
   const found = new SlotSet();
-  for (const step of stepsOf(plan, 'move-slots')) {
+  for (const step of stepsOf(plan.steps, 'move-slots')) {
     for (const slot of SlotSet.fromRanges(step.slots))
       if (owners[slot]?.id === step.target.id && !doubtful.has(slot)) found.add(slot);
   }
@@ -36,7 +36,7 @@ export function leftOf(plan: Plan, topology: Topology): Left {
   const doubtful = slotsInDoubt(topology);
   const slotsToMove = countMovedSlots(plan);
   const awaitsRestart = (id: string): boolean =>
-    stepsOf(plan, 'restart').some(
+    stepsOf(plan.steps, 'restart').some(
       (step) => step.node.id === id && restartedNode(step, topology) === undefined,
     );
   const evidence = { topology, doubtful, awaitsRestart };

@@ -2,9 +2,11 @@
  * Waits for elections before a plan continues. A replica that an interrupted plan barred from elections is allowed to
  * be elected again.
  */
+
 import { nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { type Access, Interrupted, poll } from '../runtime/context.ts';
 import { noFailover, setBack } from '../runtime/temporary-settings.ts';
 
@@ -18,7 +20,7 @@ export async function surveyAfterElections(
   let topology = await look();
   let isOld = false;
   const held = new Set(
-    plan.steps.flatMap((step) => (step.kind === 'replica-failover' ? step.nodes.map(({ id }) => id) : [])),
+    stepsOf(plan.steps, 'replica-failover').flatMap((step) => step.nodes.map(({ id }) => id)),
   );
   try {
     await poll(

@@ -1,4 +1,5 @@
 /** Compares the cluster for which a plan was approved with the cluster just before its first step. Pure. */
+
 import { isDisplaced } from '../cluster/discovery.ts';
 import { describeState } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
@@ -8,6 +9,7 @@ import { followFailovers, successionsIn, withSuccessions } from './follow-failov
 import type { Plan, Step } from './plan.ts';
 import { masterNow, shardsIn } from './shards.ts';
 import { slotsOfPlan } from './slots-of-plan.ts';
+import { kindOf, stepsOf } from './steps/kinds.ts';
 
 /** A sentence for each node that has changed. */
 export function changesBetween(before: Topology, now: Topology): string[] {
@@ -44,7 +46,7 @@ export function whyNotAsApproved(plan: Plan, before: Topology, found: Topology):
   return [
     ...whyStale(followFailovers(plan, now), now).filter((reason) => !known.has(reason)),
     ...(plan.operation === 'fix' ? [] : changedSources(plan, before, now)),
-    ...(plan.steps.some(takesByForce) ? newOwners(before, now) : []),
+    ...(plan.operation !== 'create' && plan.steps.some(takesByForce) ? newOwners(before, now) : []),
   ];
 }
 
@@ -53,17 +55,17 @@ function changedSources(plan: Plan, before: Topology, now: Topology): string[] {
   const planned = slotsOfPlan(plan);
   const kept = (topology: Topology, id: string): string =>
     [...SlotSet.fromRanges(nodeById(topology, id)?.slots ?? [])].filter((slot) => !planned.has(slot)).join();
-  const sentences = plan.steps
-    .flatMap((step) => (step.kind === 'move-slots' ? [step.source] : []))
+  const sentences = stepsOf(plan.steps, 'move-slots')
+    .map((step) => step.source)
     .filter((source) => kept(before, source.id) !== kept(now, masterNow(source, now, shardsIn(plan)).id))
     .map((source) => `${nameOfNode(source)} would keep other slots than planned.`);
   return [...new Set(sentences)];
 }
 
 function takesByForce(step: Step): boolean {
-  return (
-    step.kind === 'take-slots' || step.kind === 'adopt' || (step.kind === 'failover' && step.way !== 'manual')
-  );
+  return kindOf(step)
+    .discards(step)
+    .some((way) => way.by === 'assignment' || (way.by === 'promotion' && !way.isHandedOver));
 }
 
 /** Masters that have returned or were elected may serve slots that the plan considers abandoned. */

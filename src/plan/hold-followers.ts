@@ -7,10 +7,12 @@
  * and the other one replicates from it. Source: Redis 7.0 cluster.c clusterGetSlaveRank, replication.c
  * replicationSetMaster.
  */
+
 import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
 import type { Step } from './steps/kinds.ts';
+import { stepsOf } from './steps/kinds.ts';
 import { type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Nodes that become replicas in another shard by this plan, whatever their present role. */
@@ -53,7 +55,7 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
  * slot.
  */
 function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
-  const moves = steps.filter((step) => step.kind === 'move-slots');
+  const moves = stepsOf(steps, 'move-slots');
   const given = new Map<string, number>();
   for (const { source, slots } of moves) {
     // An earlier run of the plan may have moved some of them.

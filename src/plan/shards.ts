@@ -11,7 +11,7 @@ import {
   type Topology,
 } from '../cluster/topology.ts';
 import type { Plan } from './plan.ts';
-import { mastersIn } from './steps/kinds.ts';
+import { mastersIn, stepsOf } from './steps/kinds.ts';
 import { type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** A master and its replicas when the plan was made. */
@@ -25,7 +25,7 @@ export function withShards(plan: Plan, topology: Topology): Plan {
   if (plan.shards !== undefined || plan.operation === 'create') return plan;
   const named = new Set(plan.steps.flatMap(mastersIn).map(({ id }) => id));
   // The plan itself takes these out of their shard and makes them masters without slots.
-  const released = new Set(plan.steps.flatMap((step) => (step.kind === 'release' ? [step.node.id] : [])));
+  const released = new Set(stepsOf(plan.steps, 'release').map((step) => step.node.id));
   const shards = inOrder(topology)
     .filter(({ role }) => role === 'master')
     .map((master) => ({
@@ -41,8 +41,7 @@ export function withShards(plan: Plan, topology: Topology): Plan {
 export function shardsIn({ shards, steps }: Pick<Plan, 'shards' | 'steps'>): readonly Shard[] {
   if (shards !== undefined) return shards;
   const masters = new Map(
-    steps
-      .filter((step) => step.kind === 'move-slots')
+    stepsOf(steps, 'move-slots')
       .flatMap(({ source, target }) => [source, target])
       .map((master) => [master.id, master]),
   );

@@ -1,11 +1,13 @@
 /** Lists the slots that a plan moves or changes. Pure. */
+
 import { countSlots } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
+import { stepsOf } from './steps/kinds.ts';
 
 /** Number of slots that the plan moves. */
 export function countMovedSlots({ steps }: Pick<Plan, 'steps'>): number {
-  return steps.reduce((sum, step) => (step.kind === 'move-slots' ? sum + countSlots(step.slots) : sum), 0);
+  return stepsOf(steps, 'move-slots').reduce((sum, { slots }) => sum + countSlots(slots), 0);
 }
 
 /** Slots of all steps, whether they are moved, assigned or closed. */

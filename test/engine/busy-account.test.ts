@@ -141,4 +141,10 @@ describeOn(allEngines, (engine) => {
       expect(alarms).toEqual([]);
     },
   );
+
+  it('stops early if no key arrives', { timeout }, async () => {
+    const { code, account } = await (await startMoves(engine, 'migrate'))(0, 1000);
+    expect(code).toBe(1);
+    expect(account?.leftOnSource).toBeGreaterThan(movingKeys / 2);
+  });
 });

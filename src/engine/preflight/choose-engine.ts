@@ -1,8 +1,10 @@
 /** Decides whether the slots of a plan move by atomic migration or with MIGRATE. The steps follow this decision. */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { type ClusterNode, mastersOf, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { needsMigrate, type Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { migrationList } from '../../protocol/text/slot-migrations.ts';
 import type { Atomic } from '../../runtime/context.ts';
@@ -19,7 +21,7 @@ export async function chooseDialect(
   topology: Topology,
   pool: ClientPool,
 ): Promise<Facts['dialect']> {
-  const moves = steps.filter((step) => step.kind === 'move-slots');
+  const moves = stepsOf(steps, 'move-slots');
   if (moves.length === 0 || options.engine === 'migrate') return undefined;
   const masters = mastersOf(topology).filter(({ view }) => view !== undefined);
   const hasOpenSlots = masters.some(({ migrating, importing }) => migrating.length + importing.length > 0);

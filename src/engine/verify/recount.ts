@@ -138,7 +138,7 @@ export class Recount {
   }
 
   async #leftOfImport(): Promise<number | null> {
-    const [step] = stepsOf(this.#facts.plan, 'import-keys');
+    const [step] = stepsOf(this.#facts.plan.steps, 'import-keys');
     if (step === undefined || step.copy) return null;
     const info = await this.askSource(askInfo);
     if (info === undefined) return null;
@@ -164,7 +164,7 @@ export class Recount {
 
   /** Undefined if the plan is no import, or its source does not answer. */
   async askSource<T>(ask: (client: NodeClient) => Promise<T>): Promise<T | undefined> {
-    const [step] = stepsOf(this.#facts.plan, 'import-keys');
+    const [step] = stepsOf(this.#facts.plan.steps, 'import-keys');
     if (step === undefined) return undefined;
     const sources = poolOfSource(this.pool, this.#facts.options);
     return serverOfPlan(sources, step.source, step.sourceId)

@@ -2,12 +2,13 @@
 
 import type { Output } from '../../cli/views/output.ts';
 import { closing, startLines } from '../../cli/views/plan-lines.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 
 export const output: Output = {
   pipe: {
     planned(plan) {
-      const follows = plan.steps.find((step) => step.kind === 'replicate');
+      const follows = stepsOf(plan.steps, 'replicate')[0];
       const chosen = plan.operation === 'add-node' && plan.masterChosen && follows !== undefined;
       return chosen ? [`Automatically selected master ${nameOfRef(follows.master)}`] : [];
     },
@@ -36,14 +37,14 @@ export const output: Output = {
   },
   terminal: {
     preview({ steps }) {
-      const join = steps.find((step) => step.kind === 'join');
+      const join = stepsOf(steps, 'join')[0];
       if (join === undefined) return { heading: 'Add a node to the cluster', steps: 'always' };
-      const master = steps.find((step) => step.kind === 'replicate')?.master;
+      const master = stepsOf(steps, 'replicate')[0]?.master;
       const role = master === undefined ? 'master without slots' : `replica of ${nameOfRef(master)}`;
       return { heading: `Add ${nameOfRef(join.node)} to the cluster as a ${role}` };
     },
     ending(_, steps) {
-      const join = steps.find((step) => step.kind === 'join');
+      const join = stepsOf(steps, 'join')[0];
       return `Added ${join === undefined ? 'the node' : nameOfRef(join.node)} in`;
     },
   },

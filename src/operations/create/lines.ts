@@ -13,6 +13,7 @@ import {
   type Replicate,
   type Step,
 } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 const notServingYet =
@@ -29,8 +30,8 @@ export const output: Output<CreatePlan> = {
 };
 
 function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
-  const assigned = plan.steps.filter((step) => step.kind === 'assign-slots');
-  const replicas = plan.steps.filter((step) => step.kind === 'replicate');
+  const assigned = stepsOf(plan.steps, 'assign-slots');
+  const replicas = stepsOf(plan.steps, 'replicate');
   const lines = [
     paint('bold', `>>> Performing hash slots allocation on ${topology.nodes.length} nodes...`),
     ...assigned.map(
@@ -93,8 +94,8 @@ export function stepStarted({ kind }: Step, first: boolean, { paint }: Session):
 }
 
 export function preview(plan: CreatePlan): Preview {
-  const assigned = plan.steps.filter((step) => step.kind === 'assign-slots');
-  const following = plan.steps.filter((step) => step.kind === 'replicate');
+  const assigned = stepsOf(plan.steps, 'assign-slots');
+  const following = stepsOf(plan.steps, 'replicate');
   const rows = assigned.flatMap(({ node, slots }) => {
     const replicas = following
       .filter(({ master }) => master.id === node.id)

@@ -8,6 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
@@ -109,7 +110,7 @@ export async function lackingReplicas(pool: ClientPool, topology: Topology): Pro
 
 /** The masters that the plan gives fewer replicas than their min-replicas-to-write. */
 async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<string[]> {
-  const masters = steps.flatMap((step) => (step.kind === 'assign-slots' ? step.node : []));
+  const masters = stepsOf(steps, 'assign-slots').flatMap((step) => step.node);
   const names = masters.map(async ({ id, address }) => {
     const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
     return (await askReplicaQuota(pool.at({ id, address }))).wanted > replicas

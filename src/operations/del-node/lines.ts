@@ -4,6 +4,7 @@ import type { Output } from '../../cli/views/output.ts';
 import { closing, movedText, startLines } from '../../cli/views/plan-lines.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
@@ -13,7 +14,7 @@ const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate'];
 export const output: Output = {
   pipe: {
     planned(plan, { seed }, { paint }) {
-      const leaving = plan.steps.find((step) => step.kind === 'forget');
+      const leaving = stepsOf(plan.steps, 'forget')[0];
       const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
       return [
         paint('bold', `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`),
@@ -37,7 +38,7 @@ export const output: Output = {
   },
   terminal: {
     preview: ({ steps }, topology) => ({
-      heading: `Remove ${steps.find((step) => step.kind === 'forget')?.name ?? 'a node'} from the cluster`,
+      heading: `Remove ${stepsOf(steps, 'forget')[0]?.name ?? 'a node'} from the cluster`,
       steps: 'if-several',
       warnings: risksOf(steps, topology),
     }),
@@ -47,7 +48,7 @@ export const output: Output = {
 
 /** What the operator should know before a node is removed. */
 function risksOf(steps: readonly Step[], topology: Topology): string[] {
-  const node = nodeById(topology, steps.find((step) => step.kind === 'forget')?.id ?? '');
+  const node = nodeById(topology, stepsOf(steps, 'forget')[0]?.id ?? '');
   if (node === undefined || node.view !== undefined) return [];
   return [
     `${nameOfNode(node)} does not answer, so it cannot be reset. Delete its nodes.conf and its data before you start it again, or clients may write to its old slots.`,

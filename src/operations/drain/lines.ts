@@ -3,12 +3,13 @@
 import type { Output } from '../../cli/views/output.ts';
 import { closing, movedText } from '../../cli/views/plan-lines.ts';
 import { nameOfRef } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
   pipe: { finished: closing('The master has no slots left.') },
   terminal: {
     preview({ steps }) {
-      const source = steps.find((step) => step.kind === 'move-slots')?.source;
+      const source = stepsOf(steps, 'move-slots')[0]?.source;
       const name = source === undefined ? 'a master' : nameOfRef(source);
       return { heading: `Move all slots of ${name} to the other masters`, steps: 'if-several' };
     },

@@ -10,7 +10,7 @@ export const output: Output = {
   pipe: { finished: closing('The replica is now the master.') },
   terminal: {
     preview({ steps }) {
-      const length = promotedBy(steps).length + stepsOf({ steps }, 'sentinel-failover').length;
+      const length = promotedBy(steps).length + stepsOf(steps, 'sentinel-failover').length;
       return {
         heading: length === 0 ? 'No failover is needed' : `Promote ${counted(length, 'replica')}`,
         steps: 'if-several',
@@ -32,5 +32,5 @@ export function placementOutput(awayFrom: string | undefined): Output {
 }
 
 function promotedBy(steps: readonly Step[]): string[] {
-  return stepsOf({ steps }, 'failover').map(({ replica }) => nameOfRef(replica));
+  return stepsOf(steps, 'failover').map(({ replica }) => nameOfRef(replica));
 }

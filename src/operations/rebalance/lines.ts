@@ -18,6 +18,7 @@ import {
   type RebalancePlan,
 } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
@@ -81,7 +82,7 @@ function amount(value: number, by: RebalancePlan['by']): string {
 }
 
 function movesOf({ steps }: Plan): MoveSlots[] {
-  return steps.filter((step) => step.kind === 'move-slots');
+  return stepsOf(steps, 'move-slots');
 }
 
 function headLine({ source, target, slots }: MoveSlots): string {

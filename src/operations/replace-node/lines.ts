@@ -3,13 +3,14 @@
 import type { Output } from '../../cli/views/output.ts';
 import { closing } from '../../cli/views/plan-lines.ts';
 import { nameOfRef } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
   pipe: { finished: closing('The node was replaced.') },
   terminal: {
     preview({ steps }) {
-      const old = steps.find((step) => step.kind === 'forget')?.name ?? 'a node';
-      const node = steps.find((step) => step.kind === 'join')?.node;
+      const old = stepsOf(steps, 'forget')[0]?.name ?? 'a node';
+      const node = stepsOf(steps, 'join')[0]?.node;
       return { heading: `Replace ${old}${node ? ` with ${nameOfRef(node)}` : ''}`, steps: 'if-several' };
     },
     ending: () => 'Replaced the node in',

@@ -7,6 +7,7 @@ import { counted, shortRanges } from '../../cli/views/terminal/text.ts';
 import { countSlots, nodeById, type Topology } from '../../cluster/topology.ts';
 import { type MoveSlots, nameOfRef, type Plan, type ReshardPlan } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export const output: Output<ReshardPlan> = {
@@ -19,7 +20,7 @@ const nothingToMove = 'The target has these slots already';
 
 /** Includes a line for each slot. */
 function planned(plan: Plan, topology: Topology): string[] {
-  const moves = plan.steps.filter((step) => step.kind === 'move-slots');
+  const moves = stepsOf(plan.steps, 'move-slots');
   const describe = (id: string): string[] => {
     const node = nodeById(topology, id);
     return node === undefined ? [] : nodeLines(node, topology, '    ');
@@ -47,7 +48,7 @@ function slotLines({ source, slots }: MoveSlots): string[] {
 
 function preview(plan: ReshardPlan): Preview {
   if (plan.steps.length === 0) return { heading: nothingToMove };
-  const moves = plan.steps.filter((step) => step.kind === 'move-slots');
+  const moves = stepsOf(plan.steps, 'move-slots');
   const count = countMovedSlots(plan);
   const fewer = `The sources can give only ${counted(count, 'slot')} in proportion, not ${plan.slots}.`;
   return {

@@ -90,10 +90,7 @@ export function kindOf<S extends Step>({ kind }: S): StepKind<S> {
   return stepKinds[kind] as unknown as StepKind<S>;
 }
 
-export function stepsOf<Kind extends Step['kind']>(
-  { steps }: { readonly steps: readonly Step[] },
-  kind: Kind,
-): StepOf<Kind>[] {
+export function stepsOf<Kind extends Step['kind']>(steps: readonly Step[], kind: Kind): StepOf<Kind>[] {
   return steps.filter((step): step is StepOf<Kind> => step.kind === kind);
 }
 

@@ -19,6 +19,7 @@ export const sampleSize = 2000;
 export const lossChance = 1e-6;
 /** One DEL can remove any number of keys of one slot, so a loss must show in this many slots or separate looks. */
 const fewestPlaces = 5;
+const fewestOfTotalLoss = 50;
 /** The longest wait for a second look. If more time has passed before the first, the second counts for less. */
 const longestWindowMs = 2000;
 
@@ -61,7 +62,9 @@ export class SpotCheck {
   }
 
   get hasFoundLoss(): boolean {
-    return this.#places >= fewestPlaces && chanceOf(this.arrivals, this.control) < lossChance;
+    // If no key arrives, there is none for a second look.
+    const isTotal = this.present.length === 0 && this.missing.length >= fewestOfTotalLoss;
+    return this.#places >= fewestPlaces && (isTotal || chanceOf(this.arrivals, this.control) < lossChance);
   }
 
   pick<T>(keys: readonly T[]): T[] {
