@@ -28,6 +28,8 @@ export type GroupFindingKind =
   | 'master-without-replica'
   | 'no-candidate'
   | 'unknown-age'
+  | 'old-candidate'
+  | 'master-lost-data'
   | 'refuses-writes'
   | 'stale-replica'
   | 'other-master'

@@ -1,17 +1,10 @@
 /** Decides which replicas a failover on request may promote. Pure. */
+
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import {
-  type Group,
-  latestView,
-  nameOf,
-  namesOf,
-  type Server,
-  serversOf,
-  type WatchedMaster,
-  watchersOf,
-} from './group.ts';
-import { candidatesIn, isOfUnknownAge, whyNotPromoted } from './servers.ts';
+import { describeLack } from './copies.ts';
+import { type Group, latestView, nameOf, type Server, type WatchedMaster, watchersOf } from './group.ts';
+import { candidatesIn, whyNotPromoted } from './servers.ts';
 
 /** Replicas that may be promoted. Throws a TribError ("unsafe"). */
 export function candidatesFor(
@@ -40,22 +33,17 @@ export function candidatesFor(
   throw new TribError('unsafe', `No replica of ${name} can be promoted. ${reasons.join('; ')}`.trim());
 }
 
-/** The candidates among which the Sentinels will decide. */
-export function contendersAmong(candidates: readonly Server[], chosen: Server | undefined): Server[] {
-  const best = Math.min(...candidates.map(({ view }) => view?.priority ?? 0));
-  return chosen === undefined ? candidates.filter(({ view }) => view?.priority === best) : [chosen];
-}
-
 /**
  * For a promotion without the master: a warning if the contenders are known to lack writes, or have only loaded a file.
  * Throws a TribError ("unsafe") unless that `isAllowed`.
  */
 export function judgeAge(
+  group: Group,
   watched: WatchedMaster,
   contenders: readonly Server[],
   isAllowed: boolean,
 ): string | undefined {
-  const message = describeLack(watched, contenders);
+  const message = describeLack(group, watched, contenders);
   if (message === undefined || isAllowed) return message;
   const other =
     watched.master.view === undefined
@@ -64,19 +52,6 @@ export function judgeAge(
   throw new TribError('unsafe', message, {
     hint: `Nothing was changed. ${other} a replica that has these writes. To discard them, add --allow-data-loss.`,
   });
-}
-
-function describeLack(watched: WatchedMaster, contenders: readonly Server[]): string | undefined {
-  const old = contenders.filter(isOfUnknownAge);
-  if (old.length > 0)
-    return `${namesOf(old)} has not been connected to ${nameOf(watched.master)} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
-  // A replica that is connected lacks only the writes of a moment, which --force accepts.
-  if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
-  const offsetOf = ({ view }: Server): number => view?.offset ?? 0;
-  const own = Math.max(...contenders.map(offsetOf));
-  const [best] = serversOf(watched).toSorted((a, b) => offsetOf(b) - offsetOf(a));
-  if (best === undefined || offsetOf(best) <= own) return undefined;
-  return `${namesOf(contenders)} is not connected to its master. Its promotion discards the last ${offsetOf(best) - own} bytes of writes, which ${nameOf(best)} has.`;
 }
 
 /** The priorities that make Sentinels prefer a replica: they promote the one with the lowest above 0. */

@@ -1,7 +1,9 @@
 /** Finds problems of a watched master and its replicas: failures, wrong roles, and replicas that cannot take over. Pure. */
+
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
 import { describeRemedy } from '../cluster/remedy.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { bestCopy, contendersAmong, describeLack, fullerReplicas, isOfUnknownAge } from './copies.ts';
 import {
   type Group,
   lastSeen,
@@ -23,6 +25,7 @@ const validDownAfters = 10;
 
 export function findServerProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [
+    ...betterCopies(group, watched),
     ...masterProblems(group, watched),
     ...oldCopies(watched),
     ...refusedWrites(group, watched),
@@ -103,11 +106,6 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   return [...notes, found('reported-down', 'error', watched, message, [master], cure)];
 }
 
-/** True for a replica that has only what it loaded from its disk. */
-export function isOfUnknownAge({ view }: Server): boolean {
-  return view?.linkUp === false && view.linkDownSeconds === -1;
-}
-
 /** Unlike the nodes of a cluster, Sentinels promote such a replica. */
 function oldCopies(watched: WatchedMaster): GroupFinding[] {
   const { master, replicas } = watched;
@@ -117,6 +115,42 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
     const cure = `Start ${nameOf(master)} with its data before a replica is promoted, or copy its files before you start it.`;
     return found('unknown-age', 'warning', watched, message, [replica], cure);
   });
+}
+
+/** Copies that the next synchronization would overwrite with less data. */
+function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
+  const { name, master } = watched;
+  const failover = `trib failover ${formatAddress(group.seed)}`;
+  const save = ({ address: { host, port } }: Server): string =>
+    `Save the keys now, and copy the RDB file out of the replica's folder: \`redis-cli -h ${host} -p ${port} save\`.`;
+  const [fuller] = fullerReplicas(watched);
+  if (fuller !== undefined) {
+    const message = `Master ${name} (${nameOf(master)}) has restarted with ${master.view?.keyCount} keys, and its replica ${nameOf(fuller)} has ${fuller.view?.keyCount}. The next synchronization deletes them there too.`;
+    const cure = `${save(fuller)} To continue with them, which discards what the master has written since: \`${failover} --master ${name} --force\`.`;
+    return [found('master-lost-data', 'error', watched, message, [master, fuller], cure)];
+  }
+  const contenders = contendersAmong(candidatesIn(group, watched));
+  const lack =
+    master.view === undefined && !contenders.some(isOfUnknownAge)
+      ? describeLack(group, watched, contenders)
+      : undefined;
+  if (lack === undefined) return [];
+  const best = bestCopy(watched, contenders);
+  const keep = `Copy the files of ${nameOf(master)} before you start it.`;
+  const cure =
+    best === undefined || contenders.includes(best)
+      ? keep
+      : `${save(best)} Then promote it: \`${failover} ${nameOf(best)} --master ${name} --force\`. ${keep}`;
+  return [
+    found(
+      'old-candidate',
+      'error',
+      watched,
+      `The Sentinels would promote a replica with old data: ${lack}`,
+      contenders,
+      cure,
+    ),
+  ];
 }
 
 function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {

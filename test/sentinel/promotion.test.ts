@@ -1,26 +1,58 @@
-import { expect, it } from 'vitest';
-import type { WatchedMaster } from '../../src/sentinel/group.ts';
+import { describe, expect, it } from 'vitest';
+import { contendersAmong } from '../../src/sentinel/copies.ts';
+import { nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
+import { findGroupProblems } from '../../src/sentinel/health.ts';
 import { judgeAge } from '../../src/sentinel/promotion.ts';
-import { groupWith } from '../helpers/fakes/groups.ts';
+import { type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 
-it('promotes a replica that has only loaded a file only with consent, and names the loss', () => {
-  const judge = (linkDownSeconds: number, isAllowed: boolean): string | undefined => {
-    const group = groupWith({ silent: [6379], servers: { 6380: { linkUp: false, linkDownSeconds } } });
+const unlinked = (linkDownSeconds: number, offset = 1000) => ({ linkUp: false, linkDownSeconds, offset });
+const dead = { silent: [6379], flags: { 6379: ['master', 's_down'] } };
+
+describe('a forced promotion of the replica on 6380', () => {
+  const judge = (changes: GroupChanges, isAllowed = false): string | undefined => {
+    const group = groupWith(changes);
     const watched = group.masters[0] as WatchedMaster;
-    return judgeAge(watched, watched.replicas, isAllowed);
+    return judgeAge(group, watched, watched.replicas.slice(0, 1), isAllowed);
   };
-  expect(() => judge(-1, false)).toThrow(/^127.0.0.1:6380 has not been connected/);
-  expect(judge(-1, true)).toContain('discards every write');
-  expect(judge(3, false)).toBeUndefined();
+
+  it.each<[string, GroupChanges]>([
+    ['has not been connected', { ...dead, servers: { 6380: unlinked(-1) } }],
+    ['discards the last 600 bytes', { servers: { 6380: unlinked(3, 400) } }],
+    ['lost its link 8 s before', { ...dead, replicas: [6380], servers: { 6380: unlinked(9) } }],
+  ])('needs consent if it "%s"', (words, changes) => {
+    expect(() => judge(changes)).toThrow(words);
+    expect(judge(changes, true)).toContain(words);
+  });
+
+  it('needs none if it had its link until the master failed', () => {
+    expect(judge({})).toBeUndefined();
+    expect(judge({ ...dead, servers: { 6380: unlinked(1), 6381: unlinked(1) } })).toBeUndefined();
+  });
 });
 
-it('does not force the promotion of a disconnected replica that is behind another server', () => {
-  const servers = {
-    6379: { offset: 900 },
-    6380: { linkUp: false, linkDownSeconds: 3, offset: 400 },
-    6381: { offset: 880 },
-  };
-  const watched = groupWith({ servers }).masters[0] as WatchedMaster;
-  expect(() => judgeAge(watched, watched.replicas.slice(0, 1), false)).toThrow('discards the last 500 bytes');
-  expect(judgeAge(watched, watched.replicas.slice(1), false)).toBeUndefined();
+it('expects Sentinels to choose a connected replica over one of the same priority that is not', () => {
+  const { replicas } = groupWith({ servers: { 6380: unlinked(5) } }).masters[0] as WatchedMaster;
+  expect(contendersAmong(replicas).map(nameOf)).toEqual(['127.0.0.1:6381']);
+});
+
+describe('check', () => {
+  it('first names the better copy if the Sentinels would promote an old one', () => {
+    const servers = { 6380: unlinked(1), 6381: { ...unlinked(9, 200), priority: 10 } };
+    const [first] = findGroupProblems(groupWith({ ...dead, servers }));
+    expect(first).toMatchObject({
+      kind: 'old-candidate',
+      cure: expect.stringMatching(/-p 6380 save.* 127.0.0.1:6380 /),
+    });
+  });
+
+  it('reports a master that has restarted with fewer keys than its replica', () => {
+    const kindsAfter = (uptime: string): string[] => {
+      const master = { keyCount: 0, replicationId: 'new', info: new Map([['uptime_in_seconds', uptime]]) };
+      return findGroupProblems(groupWith({ servers: { 6379: master, 6380: unlinked(2) } })).map(
+        ({ kind }) => kind,
+      );
+    };
+    expect(kindsAfter('1')).toContain('master-lost-data');
+    expect(kindsAfter('900')).not.toContain('master-lost-data');
+  });
 });

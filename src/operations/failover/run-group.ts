@@ -1,13 +1,15 @@
 /** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
+
 import { runPlan } from '../../engine/run-plan.ts';
 import { defaultMoveOptions, type NodeRef, PLAN_VERSION, type Plan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, parseAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { contendersAmong } from '../../sentinel/copies.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
-import { candidatesFor, contendersAmong, judgeAge, prioritiesFor } from '../../sentinel/promotion.ts';
+import { candidatesFor, judgeAge, prioritiesFor } from '../../sentinel/promotion.ts';
 import { atAddress } from '../../survey/named-node.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 
@@ -35,7 +37,7 @@ export async function* failoverGroup(
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
   // Without --force the replica must catch up first.
-  const risk = force ? judgeAge(watched, contenders, options.allowDataLoss === true) : undefined;
+  const risk = force ? judgeAge(group, watched, contenders, options.allowDataLoss === true) : undefined;
   if (risk !== undefined) yield { type: 'note', severity: 'warning', message: risk };
   const step: SentinelFailover = {
     kind: 'sentinel-failover',

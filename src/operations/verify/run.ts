@@ -68,6 +68,12 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
       return;
     }
     const { result } = findings;
+    if (result.keys === 0 && options.match !== undefined)
+      yield {
+        type: 'note',
+        severity: 'warning',
+        message: `No key matches ${options.match}, so none was compared.`,
+      };
     yield { type: 'verified', ...result };
     yield finishedWithoutMoves('verify', result.differenceCount === 0, tools.clock.monotonicMs() - startMs);
   });

@@ -276,6 +276,11 @@ export function hasNothingToCancel(message: string): boolean {
   return /No migrations ongoing|only be used on primary nodes/i.test(message) || isLoading(message);
 }
 
+/** A reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
+export function hasNoGoodReplica(message: string): boolean {
+  return message.startsWith('NOGOODSLAVE');
+}
+
 /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
 export function takesInfoSections(version: ServerVersion): boolean {
   return hasTrait(version, 'info-sections');

@@ -12,7 +12,7 @@ import { TribError } from '../../core/errors.ts';
 import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { instanceAddress, parseInstances } from '../../protocol/text/sentinel.ts';
-import { pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
+import { hasNoGoodReplica, pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
 import { type Access, defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
@@ -21,6 +21,8 @@ import { rewriteConfig } from './settings.ts';
 import { WritePause } from './write-pause.ts';
 
 const catchUpMs = 1500;
+/** Once a master is down, a Sentinel wants recent INFO of the replicas, and needs a moment to get it. */
+const freshInfoMs = 3000;
 const pollMs = 10;
 /** A replica that hangs must not hide that another one was promoted. */
 const replyMs = 500;
@@ -55,7 +57,14 @@ export async function promote(
   try {
     if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
     pause?.prolong();
-    await startFailover({ name, master }, pool.at(sentinel));
+    const start = (): Promise<string | undefined> => startFailover({ name, master }, pool.at(sentinel));
+    let refusal: string | undefined;
+    await pollFor(access.clock, { timeoutMs: force ? freshInfoMs : 0, pauseMs: 200 }, async () => {
+      refusal = await start();
+      return refusal !== undefined && hasNoGoodReplica(refusal) ? undefined : true;
+    });
+    if (refusal !== undefined)
+      throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${refusal}`);
     successor = await untilPromoted(name, candidates, pool.at(sentinel), access);
     const isDemoted = master.view !== undefined && (await demote(master, successor, force, access));
     wasPaused = pause?.holds === true;
@@ -65,10 +74,11 @@ export async function promote(
   } finally {
     await pause?.end();
   }
-  if (force) return successor.address;
+  if (master.view === undefined) return successor.address;
 
   const doubt = `Writes to ${nameOf(master)} during the failover may be lost`;
-  if (!pauses)
+  if (force) emit({ type: 'note', severity: 'warning', message: `${doubt}: --force does not pause them.` });
+  else if (!pauses)
     emit({ type: 'note', severity: 'warning', message: `${doubt}: pausing them takes Redis 6.2.` });
   else if (!wasPaused)
     throw new TribError(
@@ -136,10 +146,11 @@ async function untilCaughtUp(
   return goal;
 }
 
+/** Returns the reply of a Sentinel that refuses. */
 async function startFailover(
   watched: Pick<WatchedMaster, 'name' | 'master'>,
   sentinel: NodeClient,
-): Promise<void> {
+): Promise<string | undefined> {
   const command = ['SENTINEL', 'FAILOVER', watched.name];
   const [reply] = await sentinel.pipeline([command]).catch(async (error: unknown) => {
     if (!(error instanceof ConnectionLost)) throw error;
@@ -151,8 +162,7 @@ async function startFailover(
       throw new TribError(cause.code, cause.message, { cause, hint: mayHaveBegun(sentinel) });
     }
   });
-  if (reply instanceof ReplyError)
-    throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${reply.message}`);
+  return reply instanceof ReplyError ? reply.message : undefined;
 }
 
 async function hasBegun(

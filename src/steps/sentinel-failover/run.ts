@@ -1,13 +1,15 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
+
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { Conflict } from '../../runtime/conflict.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { contendersAmong } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
-import { nameOf, namesOf, watchersOf } from '../../sentinel/group.ts';
-import { candidatesFor, contendersAmong } from '../../sentinel/promotion.ts';
+import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.ts';
+import { candidatesFor } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { isPassingFailure, peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
 import { prefer } from './priority.ts';
@@ -41,7 +43,11 @@ export async function sentinelFailover(
     }
     const contenders = contendersAmong(candidates, chosen);
     const successor = await promote(watched, { contenders, candidates, sentinel, force }, context);
-    await untilAgreed(step, successor, context);
+    // A replica that had no link before will hardly get one now.
+    const broken = watched.replicas.filter(
+      ({ view }) => view?.linkUp === false && watched.master.view !== undefined,
+    );
+    await untilAgreed(step, { successor, broken }, context);
     if (chosen !== undefined && !sameAddress(chosen.address, successor))
       throw new TribError(
         'failed',
@@ -59,15 +65,21 @@ export async function sentinelFailover(
   throw new TribError('failed', 'The failover is done, but a replica-priority is not as it was; see above.');
 }
 
+interface Outcome {
+  readonly successor: Address;
+  /** Replicas that are not waited for. */
+  readonly broken: readonly Server[];
+}
+
 /** Waits until all Sentinels know the new master, and all replicas follow it. An interruption does not end this. */
-async function untilAgreed(step: SentinelFailover, successor: Address, context: StepContext): Promise<void> {
+async function untilAgreed(step: SentinelFailover, outcome: Outcome, context: StepContext): Promise<void> {
   const { clock, emit, joinTimeoutMs } = context;
   const deadlineMs = clock.monotonicMs() + joinTimeoutMs;
   for (;;) {
-    const example = await whyUnsettled(step, successor, context);
+    const example = await whyUnsettled(step, outcome, context);
     if (example === undefined) return;
     if (clock.monotonicMs() > deadlineMs)
-      throw new TribError('timeout', `${formatAddress(successor)} was promoted, but ${example}.`);
+      throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${example}.`);
     emit({ type: 'waiting', missing: 1, example });
     await delay(clock, 100);
   }
@@ -75,7 +87,7 @@ async function untilAgreed(step: SentinelFailover, successor: Address, context: 
 
 async function whyUnsettled(
   { name, sentinels }: SentinelFailover,
-  successor: Address,
+  { successor, broken }: Outcome,
   { pool }: StepContext,
 ): Promise<string | undefined> {
   try {
@@ -84,7 +96,11 @@ async function whyUnsettled(
     if (unaware.length > 0)
       return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
     const watched = group.masters.find((master) => master.name === name);
-    return watched === undefined ? undefined : missingServers(group, watched)[0];
+    if (watched === undefined) return undefined;
+    const replicas = watched.replicas.filter(
+      ({ address }) => !broken.some((other) => sameAddress(other.address, address)),
+    );
+    return missingServers(group, { ...watched, replicas })[0];
   } catch (error) {
     if (isPassingFailure(error)) return error.message.replace(/\.$/, '');
     throw error;

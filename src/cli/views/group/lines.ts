@@ -29,9 +29,10 @@ export function groupCheckLines(group: Group, findings: readonly GroupFinding[],
       const quorum = latestView(watchers)?.quorum ?? 0;
       return `${name}: ${nameOf(master)}, ${counted(replicas.length, 'replica')}, ${counted(watchers.length, 'Sentinel')}, quorum ${quorum}`;
     }),
-    ...findings.map(({ severity, message }) =>
+    ...findings.flatMap(({ severity, message, cure }) => [
       paint(label[severity].colour, `${label[severity].word} ${message}`),
-    ),
+      ...(cure === undefined || severity === 'note' ? [] : [`  ${cure}`]),
+    ]),
     ...(findings.some(({ severity }) => severity !== 'note')
       ? []
       : [paint('green', '[OK] The Sentinels agree, and can replace a master that fails.')]),

@@ -1,0 +1,80 @@
+/** Compares the copies of a watched master's data. Sentinels choose by priority first, so they may promote an old one. Pure. */
+import { infoNumber } from '../protocol/text/info.ts';
+import {
+  type Group,
+  nameOf,
+  namesOf,
+  type Server,
+  serversOf,
+  type WatchedMaster,
+  watchersOf,
+} from './group.ts';
+
+/** Sentinels send a PING every second, and servers report whole seconds. */
+const toleranceSeconds = 3;
+
+/** True for a replica that has only what it loaded from its disk. */
+export function isOfUnknownAge({ view }: Server): boolean {
+  return view?.linkUp === false && view.linkDownSeconds === -1;
+}
+
+/** The candidates among which the Sentinels will decide: those with the best priority, and then the most data. */
+export function contendersAmong(candidates: readonly Server[], chosen?: Server): Server[] {
+  if (chosen !== undefined) return [chosen];
+  const best = Math.min(...candidates.map(({ view }) => view?.priority ?? 0));
+  const preferred = candidates.filter(({ view }) => view?.priority === best);
+  const linked = preferred.filter(({ view }) => view?.linkUp === true);
+  return linked.length > 0 ? linked : preferred;
+}
+
+/** What the promotion of a contender discards without the master's help; undefined if only the writes of a moment. */
+export function describeLack(
+  group: Group,
+  watched: WatchedMaster,
+  contenders: readonly Server[],
+): string | undefined {
+  const [names, master] = [namesOf(contenders), nameOf(watched.master)];
+  const old = contenders.filter(isOfUnknownAge);
+  if (old.length > 0)
+    return `${namesOf(old)} has not been connected to ${master} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
+  if (contenders.length === 0 || contenders.some(({ view }) => view?.linkUp === true)) return undefined;
+  const own = Math.max(...contenders.map(offsetOf));
+  const best = bestCopy(watched, contenders);
+  if (best !== undefined && offsetOf(best) > own)
+    return `${names} is not connected to its master. Its promotion discards the last ${offsetOf(best) - own} bytes of writes, which ${nameOf(best)} has.`;
+  if (watched.master.view !== undefined) return undefined;
+  const silentMs = Math.min(...watchersOf(group, watched.name).map(({ view }) => view.silentMs));
+  const downSeconds = Math.min(...contenders.map(({ view }) => view?.linkDownSeconds ?? 0));
+  const missedSeconds = Math.floor(downSeconds - silentMs / 1000);
+  if (missedSeconds <= toleranceSeconds) return undefined;
+  return `${names} lost its link ${missedSeconds} s before ${master} failed. Its promotion discards the writes of that time.`;
+}
+
+/** The server that is furthest in the history of these replicas. */
+export function bestCopy(watched: WatchedMaster, replicas: readonly Server[]): Server | undefined {
+  const histories = replicas.map(({ view }) => view?.replicationId);
+  return serversOf(watched)
+    .filter(({ view }) => view !== undefined && histories.includes(view.replicationId))
+    .sort((a, b) => offsetOf(b) - offsetOf(a))[0];
+}
+
+/** Replicas with more keys than their master, which has restarted since they lost their link. Only in a check. */
+export function fullerReplicas({ master, replicas }: WatchedMaster): Server[] {
+  const { info = new Map(), keyCount = 0 } = master.view ?? {};
+  const uptimeSeconds = infoNumber(info, 'uptime_in_seconds') ?? Number.POSITIVE_INFINITY;
+  return replicas.filter(({ view }) => {
+    if (view?.linkUp !== false || view.keyCount <= keyCount) return false;
+    const isContinued =
+      info.get('master_replid2') === view.replicationId &&
+      (infoNumber(info, 'second_repl_offset') ?? 0) > (view.offset ?? 0);
+    return (
+      !isContinued &&
+      view.replicationId !== master.view?.replicationId &&
+      uptimeSeconds <= (view.linkDownSeconds ?? -2) + 1
+    );
+  });
+}
+
+function offsetOf({ view }: Server): number {
+  return view?.offset ?? 0;
+}
