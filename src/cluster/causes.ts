@@ -4,7 +4,7 @@
  */
 import { counted } from '../core/counted.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
-import { hasAllWritesOf, keysLost, keysOf } from './copies.ts';
+import { hasAllWritesOf, keysLost, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
 import {
   fixCommand,
@@ -38,6 +38,7 @@ import {
   namesOf,
   nodeById,
   replicasOf,
+  slotHolders,
   type Topology,
 } from './topology.ts';
 
@@ -170,9 +171,13 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
   }
 }
 
-/** Peers that reach the bus port of the new node drop the address of the old ID. */
+/**
+ * Peers that reach the bus port of the new node drop the address of the old ID. A node that is alone with keys and without
+ * slots has dropped them for an adoption, and then failed to join.
+ */
 function busRemedies(topology: Topology, master: ClusterNode | undefined, heir: ClusterNode): Remedy[] {
-  if (master === undefined || stateOf(topology, master) !== 'replaced' || !hasAddress(master)) return [];
+  const isUnreached = master !== undefined && stateOf(topology, master) === 'replaced' && hasAddress(master);
+  if (!isUnreached && !(isAlone(heir) && heir.slotCount === 0)) return [];
   return [
     {
       action: 'connect',
@@ -292,7 +297,7 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
     if (isPartitioned)
       return [
         cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [
-          ...exposedMasters(topology, recovery).map(saveRemedy),
+          ...exposedNodes(topology, recovery).map(saveRemedy),
           connect,
         ]),
       ];
@@ -322,13 +327,38 @@ function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
   return [
     {
       ...cause(areTwoClusters ? 'two-clusters' : 'split-brain', message, nodes, [
-        ...[...new Set([...losers, ...exposedMasters(topology, recovery)])].map(saveRemedy),
+        ...[...new Set([...losers, ...exposedNodes(topology, recovery)])].map(saveRemedy),
         ...next,
       ]),
       slots: rivals.flatMap(({ slots }) => slots.ranges()),
       copies: [...new Set(rivals.flatMap(({ winner, loser }) => [winner, loser]))].map(reportCopy),
     },
   ];
+}
+
+/** Nodes that may have the only copy of some keys, and lose it when the sides join. */
+function exposedNodes(topology: Topology, recovery: Recovery): ClusterNode[] {
+  return [...exposedMasters(topology, recovery), ...exposedReplicas(topology, recovery)];
+}
+
+/**
+ * Replicas that will copy a master on another side which does not continue their history. It may have restarted without its
+ * data, and new writes hide that in the number of its keys.
+ */
+function exposedReplicas(topology: Topology, { partitions }: Recovery): ClusterNode[] {
+  return partitions.flatMap((side) =>
+    side.filter((node) => {
+      if (node.role !== 'replica' || keysOf(node) === 0 || node.view?.masterLinkUp === true) return false;
+      const followed = slotsFollowedBy(node);
+      return slotHolders(topology).some(
+        (master) =>
+          isUp(master) &&
+          !side.includes(master) &&
+          (master.id === node.masterId || master.slots.some(({ first }) => followed.has(first))) &&
+          (lagBehind(master, node) ?? 1) > 0,
+      );
+    }),
+  );
 }
 
 /** Masters that may yet be replaced by a replica on another side, which lacks their last writes. */

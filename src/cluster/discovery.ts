@@ -104,8 +104,13 @@ export class Discovery {
     const listed = this.#listed.filter((address) =>
       [...members, ...others].some((node) => sameAddress(node.address, address)),
     );
+    const unanswered =
+      topology.nodes.length > 1
+        ? []
+        : this.#silences.filter(({ refusal }) => refusal === undefined).map(({ address }) => address);
     return {
       ...topology,
+      ...(unanswered.length > 0 && { unanswered }),
       ...(others.length > 0 && { outsiders: others }),
       ...(listed.length > 0 && { listed }),
     };

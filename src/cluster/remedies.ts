@@ -1,4 +1,5 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
+import { formatAddress } from '../protocol/text/addresses.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './health.ts';
 import { isUp, stateOf } from './node-state.ts';
@@ -39,10 +40,7 @@ export function remediesFor(
   const name = nameOfNode(node);
   switch (finding.kind) {
     case 'not-in-cluster':
-      return [
-        inspect('Create a cluster', `trib create ${name} HOST:PORT HOST:PORT ...`),
-        { ...inspect('Or add it to one', `trib add-node ${name} EXISTING_HOST:PORT`), alternative: true },
-      ];
+      return loneRemedies(topology, name);
     case 'unreachable':
       return nodeRemedies(topology, node);
     case 'failing': {
@@ -115,6 +113,28 @@ export function remediesFor(
     default:
       return [];
   }
+}
+
+/** A node that was reset does not know that it had a cluster, whose other nodes may be down. */
+function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
+  const create: Remedy = {
+    action: 'inspect',
+    text: 'Create a cluster',
+    command: `trib create ${name} HOST:PORT HOST:PORT ...`,
+  };
+  const add: Remedy = {
+    action: 'inspect',
+    text: 'Or add it to one',
+    command: `trib add-node ${name} EXISTING_HOST:PORT`,
+    alternative: true,
+  };
+  if (unanswered.length === 0) return [create, add];
+  const text = `Nothing answers at ${unanswered.map(formatAddress).join(', ')}. If a cluster ran there, start the node with the newest data on disk, and check again`;
+  return [
+    { action: 'start', text },
+    { ...create, text: 'Otherwise create a cluster', alternative: true },
+    add,
+  ];
 }
 
 /** A master that all others have forgotten leaves no trace but its slots, and deletes its keys once they are assigned. */
@@ -237,7 +257,9 @@ export function checkAgain(topology: Topology): Remedy {
 }
 
 function removal(topology: Topology, node: ClusterNode, text: string): Remedy {
-  return { action: 'run', text, command: `trib del-node ${seedsOf(topology)} ${argumentFor(node)}` };
+  // Peers drop the address of an old ID as soon as they reach the node that has taken it.
+  const name = stateOf(topology, node) === 'down' ? argumentFor(node) : node.id;
+  return { action: 'run', text, command: `trib del-node ${seedsOf(topology)} ${name}` };
 }
 
 /** False while slots or the keys of replicas depend on the node, or a node that is loading could not forget it. */

@@ -131,6 +131,8 @@ export interface Topology {
   readonly outsiders?: readonly ClusterNode[];
   /** The operator's other addresses that led to further nodes. */
   readonly listed?: readonly Address[];
+  /** The operator's other addresses at which nothing answers, if the seed knows no other node. */
+  readonly unanswered?: readonly Address[];
 }
 
 export function countSlots(ranges: readonly SlotRange[]): number {

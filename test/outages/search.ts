@@ -55,6 +55,7 @@ class Operator {
   #listed = new Set<string>();
   #seeds: string;
   #commands = 0;
+  #knowsOfCut = false;
 
   constructor(scene: Scene, advisor: Advisor) {
     this.#scene = scene;
@@ -105,14 +106,17 @@ class Operator {
       await this.#follow(
         warnings.flatMap(({ remedies = [] }) => remedies.filter(({ action }) => action === 'save')),
       );
+      const lone = findings.find(({ kind }) => kind === 'not-in-cluster');
       // If only empty nodes are left, trib asks for a new cluster.
-      if (problems.length === 0 || findings.some(({ kind }) => kind === 'not-in-cluster')) return rounds;
+      if (lone !== undefined && !(await this.#follow(lone.remedies ?? []))) return rounds;
+      if (problems.length === 0) return rounds;
       if (this.#violations.some((violation) => violation.startsWith('advised again'))) return rounds;
       if (ownRounds === maxOwnRounds || rounds === maxRounds) {
         this.#violations.push(`not healthy after ${rounds} rounds`);
         return rounds;
       }
-      if (!(await this.#follow(problems.flatMap(({ remedies = [] }) => remedies)))) ownRounds++;
+      if (lone === undefined && !(await this.#follow(problems.flatMap(({ remedies = [] }) => remedies))))
+        ownRounds++;
       await scene.pass(3000);
     }
   }
@@ -184,11 +188,22 @@ class Operator {
     const error = await this.#advisor.run(this.#scene, command.split(' ').slice(1));
     this.#scene.log.push(`$ ${command}: ${error ?? 'done'}`);
     // The injected failure passes, so the same command is the right advice after it.
-    if (error !== undefined && !error.includes(injectedError)) {
+    if (error !== undefined && !error.includes(injectedError) && !this.#revealsCut(error)) {
       this.#failed.add(command);
       this.#violations.push(`failed: ${command}`);
     }
     return error === undefined;
+  }
+
+  /**
+   * Nothing shows a cut between the cluster and a node that knows no other, until they try to meet. So one join may fail
+   * while the network is cut and trib has not asked to restore it. The next check has to ask for that.
+   */
+  #revealsCut(error: string): boolean {
+    if (!this.#scene.isPartitioned || this.#knowsOfCut || !error.includes('has not joined the cluster'))
+      return false;
+    this.#knowsOfCut = true;
+    return true;
   }
 
   #named(text: string): TestNode[] {
@@ -227,6 +242,7 @@ class Operator {
         return true;
       case 'connect':
         scene.cluster.reconnect();
+        this.#knowsOfCut = true;
         return true;
       case 'wait':
         if (ids !== undefined) await scene.finishLoading();

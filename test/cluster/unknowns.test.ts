@@ -1,0 +1,80 @@
+import { expect, it } from 'vitest';
+import { Discovery } from '../../src/cluster/discovery.ts';
+import { findProblems } from '../../src/cluster/health.ts';
+import type { NodeView, Topology } from '../../src/cluster/topology.ts';
+import {
+  idOf,
+  type Member,
+  threeAndThree,
+  threeMasters,
+  topologyOf,
+  viewOf,
+} from '../helpers/fakes/views.ts';
+
+const at = (number: number) => ({ host: '127.0.0.1', port: 7000 + number });
+
+function remediesOf(topology: Topology, kind: string) {
+  return findProblems(topology).find((finding) => finding.kind === kind)?.remedies ?? [];
+}
+
+function failing(members: readonly Member[], isFailing: (number: number) => boolean): Member[] {
+  return members.map((member) =>
+    isFailing(member.number) ? { ...member, flags: 'fail', link: 'disconnected' } : member,
+  );
+}
+
+/** Adds a node that knows no other at the address of node `number`. */
+function withStranger(topology: Topology, number: number, slots: string, parts: Partial<NodeView>): Topology {
+  const view = { ...viewOf(9, [{ number: 9, slots }]), address: at(number), ...parts };
+  return { ...topology, outsiders: topologyOf([view]).nodes };
+}
+
+it.each([
+  ['another history', 'new', ['save', 'connect']],
+  ['its history', 'shard', ['connect']],
+])('saves a replica that is cut off, unless its master continues it: %s', (_, id, actions) => {
+  const majority = failing(threeAndThree, (number) => number === 4);
+  const topology = topologyOf([
+    viewOf(1, majority, { keyCount: 20, replication: { id, offset: 900 } }),
+    ...[2, 3, 5, 6].map((number) => viewOf(number, majority)),
+    viewOf(
+      4,
+      failing(threeAndThree, (number) => number !== 4),
+      { keyCount: 18, masterLinkUp: false, replication: { id: 'shard', offset: 500, downSeconds: 5 } },
+    ),
+  ]);
+  expect(remediesOf(topology, 'partition').map(({ action }) => action)).toEqual(actions);
+});
+
+it('names listed addresses that do not answer before it advises a new cluster', () => {
+  const lone = viewOf(1, [{ number: 1 }]);
+  const found = new Discovery(lone, [at(1), at(2)], { isFirstShared: false, detours: new Map() });
+  found.add(found.unasked().map((address) => ({ address, reason: 'connection refused' })));
+  expect(remediesOf(found.topology(lone), 'not-in-cluster').slice(0, 2)).toMatchObject([
+    { action: 'start', text: expect.stringContaining('127.0.0.1:7002') },
+    { command: expect.stringContaining('trib create'), alternative: true },
+  ]);
+});
+
+it('removes an old ID by that ID, since peers may drop its address at any time', () => {
+  const members = failing(threeAndThree, (number) => number === 4);
+  const topology = topologyOf([1, 2, 3, 5, 6].map((number) => viewOf(number, members)));
+  expect(remediesOf(withStranger(topology, 4, '', {}), 'unreachable').at(-1)?.command).toBe(
+    `trib del-node 127.0.0.1:7001 ${idOf(4)}`,
+  );
+});
+
+it.each([
+  ['5', ['run']],
+  ['', ['connect', 'run']],
+])('asks for the bus port after an adoption has failed to join (slots "%s")', (slots, actions) => {
+  const members = threeMasters.map(
+    (member): Member =>
+      member.number === 1 ? { ...member, host: '', flags: 'fail,noaddr', link: 'disconnected' } : member,
+  );
+  const topology = withStranger(topologyOf([2, 3].map((number) => viewOf(number, members))), 1, slots, {
+    keyCount: 3,
+    keysBySlot: new Map([[5, 3]]),
+  });
+  expect(remediesOf(topology, 'master-unavailable').map(({ action }) => action)).toEqual(actions);
+});
