@@ -23,14 +23,21 @@ export function needsOperator(topology: Topology, recovery: Recovery): boolean {
   const { outages, rivals, rehomings, isPartitioned } = recovery;
   return (
     isPartitioned ||
-    // A node that has just restarted does not know yet that it is cut off.
-    (recovery.reconnect === 'forgotten' &&
-      topology.nodes.some((node) => isUp(node) && node.suspectedBy.length > 0)) ||
+    topology.nodes.some((node) => mayBeCutOff(node, recovery)) ||
     rivals.some(({ losesData }) => losesData) ||
     outages.some((outage) => !('heir' in outage.decision) || keysDiscarded(outage) > 0) ||
     outages.some((outage) => writesAtRisk(topology, outage) !== undefined) ||
     rehomings.some(({ replica }) => keysLostByRehoming(topology, recovery, replica) > 0)
   );
+}
+
+/**
+ * A node that has just restarted does not know yet that it is cut off, but its peers report it as failing. They stop that
+ * at the first answer of a node without slots. Source: Redis cluster.c clearNodeFailureIfNeeded.
+ */
+function mayBeCutOff(node: ClusterNode, { reconnect }: Recovery): boolean {
+  if (!isUp(node) || node.suspectedBy.length === 0) return false;
+  return reconnect === 'forgotten' || (reconnect === undefined && node.role === 'replica');
 }
 
 /** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */

@@ -78,3 +78,23 @@ it.each([
   });
   expect(remediesOf(topology, 'master-unavailable').map(({ action }) => action)).toEqual(actions);
 });
+
+it.each([
+  [[1], true],
+  [[1, 4], false],
+])('offers to promote a restarted replica only if its peers reach it (failing: %j)', (numbers, isOffered) => {
+  const topology = topologyOf([
+    ...[2, 3, 5, 6].map((self) =>
+      viewOf(
+        self,
+        failing(threeAndThree, (number) => numbers.includes(number)),
+      ),
+    ),
+    viewOf(
+      4,
+      failing(threeAndThree, (number) => number === 1),
+      { keyCount: 9, masterLinkUp: false },
+    ),
+  ]);
+  expect(remediesOf(topology, 'master-unavailable').some(({ action }) => action === 'run')).toBe(isOffered);
+});
