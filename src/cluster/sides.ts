@@ -33,13 +33,31 @@ export function findSides(topology: Topology): Sides {
   const votes = (group: readonly ClusterNode[]): number =>
     group.filter(({ slotCount }) => slotCount > 0).length;
   return {
-    partitions: connectedGroups(nodes, (a, b) => reaches(a, b) || reaches(b, a)).sort(
-      (a, b) => votes(b) - votes(a) || b.length - a.length,
-    ),
+    partitions: partitionsOf(nodes).sort((a, b) => votes(b) - votes(a) || b.length - a.length),
     memberships: connectedGroups(nodes, (a, b) => knows(a, b) && knows(b, a)),
     hasForgotten: nodes.some((node) => nodes.some((other) => !knows(node, other))),
     rivals: rivalsAmong(nodes),
   };
+}
+
+/**
+ * The word of one end is enough for a link, since peers report a master as failing for a while after it has returned. But a
+ * node that has just restarted suspects nobody yet, so its word does not join groups that have lost each other.
+ */
+function partitionsOf(nodes: readonly ClusterNode[]): ClusterNode[][] {
+  const areLinked = (a: ClusterNode, b: ClusterNode): boolean => reaches(a, b) || reaches(b, a);
+  const groups = connectedGroups(nodes, (a, b) => areLinked(a, b) && !hasLost(a, b) && !hasLost(b, a));
+  const areApart = groups.some((group) =>
+    nodes.some((a) => !group.includes(a) && group.some((b) => hasLost(a, b) && hasLost(b, a))),
+  );
+  return areApart ? groups : connectedGroups(nodes, areLinked);
+}
+
+/** The flag "fail" outlasts the failure, so it counts only without a link. The first answer clears "fail?". */
+function hasLost({ view }: ClusterNode, { id }: ClusterNode): boolean {
+  const line = view && lineIn(view, id);
+  if (line === undefined || !isFailing(line)) return false;
+  return !line.flags.includes('fail') || line.linkState !== 'connected';
 }
 
 /** The other nodes that learn of a change of this one. */

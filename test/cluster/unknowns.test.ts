@@ -98,3 +98,31 @@ it.each([
   ]);
   expect(remediesOf(topology, 'master-unavailable').some(({ action }) => action === 'run')).toBe(isOffered);
 });
+
+it('sees a split although a node that has just restarted suspects nobody', () => {
+  const promoted = threeAndThree.map((member) =>
+    member.number === 4
+      ? { number: 4, slots: '0-5460', epoch: 9 }
+      : member.number === 1
+        ? { number: 1 }
+        : member,
+  );
+  const topology = topologyOf([
+    ...[2, 3, 4, 6].map((self) =>
+      viewOf(
+        self,
+        failing(promoted, (number) => number === 1 || number === 5),
+      ),
+    ),
+    viewOf(
+      1,
+      failing(threeAndThree, (number) => number !== 1 && number !== 5),
+      { keyCount: 9 },
+    ),
+    viewOf(5, threeAndThree, { masterLinkUp: false }),
+  ]);
+  expect(remediesOf(topology, 'split-brain')).toMatchObject([
+    { action: 'save', nodes: [idOf(1)] },
+    { action: 'connect' },
+  ]);
+});
