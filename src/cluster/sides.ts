@@ -45,12 +45,22 @@ export function findSides(topology: Topology): Sides {
  * node that has just restarted suspects nobody yet, so its word does not join groups that have lost each other.
  */
 function partitionsOf(nodes: readonly ClusterNode[]): ClusterNode[][] {
-  const areLinked = (a: ClusterNode, b: ClusterNode): boolean => reaches(a, b) || reaches(b, a);
-  const groups = connectedGroups(nodes, (a, b) => areLinked(a, b) && !hasLost(a, b) && !hasLost(b, a));
-  const areApart = groups.some((group) =>
-    nodes.some((a) => !group.includes(a) && group.some((b) => hasLost(a, b) && hasLost(b, a))),
-  );
-  return areApart ? groups : connectedGroups(nodes, areLinked);
+  const loose = connectedGroups(nodes, (a, b) => reaches(a, b) || reaches(b, a));
+  return loose.flatMap((group) => {
+    const parts = connectedGroups(
+      group,
+      (a, b) => (reaches(a, b) || reaches(b, a)) && !suspects(a, b) && !suspects(b, a),
+    );
+    const areApart = parts.some((part) =>
+      group.some((a) => !part.includes(a) && part.some((b) => hasLost(a, b) && suspects(b, a))),
+    );
+    return areApart ? parts : [group];
+  });
+}
+
+function suspects({ view }: ClusterNode, { id }: ClusterNode): boolean {
+  const line = view && lineIn(view, id);
+  return line !== undefined && isFailing(line);
 }
 
 /** The flag "fail" outlasts the failure, so it counts only without a link. The first answer clears "fail?". */
