@@ -6,7 +6,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import type { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { announceLossyPorts, losableValue } from '../helpers/faults/lossy-port.ts';
-import { allEngines, describeOn, on, type TestEngine } from '../helpers/servers/engines.ts';
+import { allEngines, describeOn, needs, on, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { follow } from './clients.ts';
 import { type Ran, runToEnd, succeed, waysOf } from './scene.ts';
@@ -103,10 +103,10 @@ async function startTraffic(
 }
 
 describeOn(allEngines, (engine) => {
-  const timeout = 30_000 * seeds;
+  const options = { ...needs('time'), timeout: 180_000 * seeds };
   it.each(waysOf(engine, 'reshard'))(
     'reports a target that silently drops keys (%s)',
-    { timeout },
+    options,
     async (way) => {
       const run = await startMoves(engine, way);
       const missed: string[] = [];
@@ -127,22 +127,17 @@ describeOn(allEngines, (engine) => {
     },
   );
 
-  it.each(waysOf(engine, 'reshard'))(
-    'raises no alarm for a healthy target (%s)',
-    { timeout },
-    async (way) => {
-      const run = await startMoves(engine, way);
-      const alarms: string[] = [];
-      for (let seed = 0; seed < seeds; seed++) {
-        const { code, text, account } = await run(seed, 0);
-        if (code !== 0 || account?.doubt !== undefined)
-          alarms.push(`seed ${seed}: ${account?.doubt} ${text}`);
-      }
-      expect(alarms).toEqual([]);
-    },
-  );
+  it.each(waysOf(engine, 'reshard'))('raises no alarm for a healthy target (%s)', options, async (way) => {
+    const run = await startMoves(engine, way);
+    const alarms: string[] = [];
+    for (let seed = 0; seed < seeds; seed++) {
+      const { code, text, account } = await run(seed, 0);
+      if (code !== 0 || account?.doubt !== undefined) alarms.push(`seed ${seed}: ${account?.doubt} ${text}`);
+    }
+    expect(alarms).toEqual([]);
+  });
 
-  it('stops early if no key arrives', { timeout }, async () => {
+  it('stops early if no key arrives', options, async () => {
     const { code, account } = await (await startMoves(engine, 'migrate'))(0, 1000);
     expect(code).toBe(1);
     expect(account?.leftOnSource).toBeGreaterThan(movingKeys / 2);

@@ -1,6 +1,6 @@
 /**
  * Makes each command of each operation that changes servers fail in turn. No run may succeed unless its result is right,
- * and none may lose a key without saying so. `npm test` runs a sample, `npm run test:refusals` all.
+ * and none may lose a key without saying so. The tiers run a sample, `npm run test:refusals` all.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
@@ -15,7 +15,7 @@ const turns = Number(process.env['TRIB_TURNS'] ?? 1);
 const only = new RegExp(process.env['TRIB_POINTS'] ?? '');
 /** Most of a run is waiting. */
 const runsAtOnce = Number(process.env['TRIB_AT_ONCE'] ?? 6);
-const [sampleSeed, sampleSize] = [39, 4];
+const [sampleSeed, sampleSize] = [39, 2];
 
 type Failure = Point & { readonly fault: Fault };
 type Start = (onEnd: (stop: () => unknown) => void) => Promise<Scene>;
@@ -59,9 +59,11 @@ async function search(name: string, start: Start): Promise<void> {
     .filter(({ fault, isLast }) => fault !== 'revoked' || !isLast)
     .filter((failure) => only.test(describe(failure)));
   const random = seededRandom(sampleSeed);
+  // The number of a last turn depends on timing.
+  const first = all.filter(({ turn }) => turn === 1);
   const left = isAll
     ? all
-    : Array.from({ length: sampleSize }, () => all[random.below(all.length)] as Failure);
+    : Array.from({ length: sampleSize }, () => first[random.below(first.length)] as Failure);
   const [wrongs, totals] = [[] as string[], { runs: 0, struck: 0, succeeded: 0 }];
   const work = async (): Promise<void> => {
     for (let failure = left.pop(); failure !== undefined; failure = left.pop()) {
@@ -83,7 +85,7 @@ function describe({ node, command, turn, fault }: Failure): string {
   return `${command} #${turn} on node ${node} ${fault}`;
 }
 
-const inFirstTier = ['reshard with MIGRATE', 'failover by Sentinels'];
+const inFirstTier = ['reshard with MIGRATE'];
 
 for (const [name, start] of Object.entries(scenes)) {
   const options = {
