@@ -37,7 +37,15 @@ export function describeLack(
   const old = contenders.filter(isOfUnknownAge);
   if (old.length > 0)
     return `${namesOf(old)} has not been connected to ${master} since it started. Its promotion discards every write that is not in the file that it has loaded.`;
-  if (contenders.length === 0 || contenders.some(({ view }) => view?.linkUp === true)) return undefined;
+  if (contenders.length === 0) return undefined;
+  const keys = Math.max(...contenders.map(keysOf));
+  const [other] = unlinkedWithKeys(
+    watched.replicas,
+    contenders.map(({ view }) => view?.replicationId),
+  );
+  if (other !== undefined && isMuchMore(keysOf(other), keys))
+    return `${names} has ${keys} keys. Its promotion discards the ${keysOf(other)} of ${nameOf(other)}, which has other data.`;
+  if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
   const own = Math.max(...contenders.map(offsetOf));
   const best = bestCopy(watched, contenders);
   if (best !== undefined && offsetOf(best) > own)
@@ -58,21 +66,43 @@ export function bestCopy(watched: WatchedMaster, replicas: readonly Server[]): S
     .sort((a, b) => offsetOf(b) - offsetOf(a))[0];
 }
 
-/** Replicas with more keys than their master, which has restarted since they lost their link. Only in a check. */
-export function fullerReplicas({ master, replicas }: WatchedMaster): Server[] {
-  const { info = new Map(), keyCount = 0 } = master.view ?? {};
+/** A replica whose data the next synchronization replaces by that of another history. */
+export interface Diverged {
+  readonly replica: Server;
+  /** True if the master has clearly lost keys; otherwise the numbers do not tell which copy is better. */
+  readonly isFuller: boolean;
+}
+
+/** Those with the most keys first. Only in a check, which has the INFO of the master. */
+export function divergedReplicas({ master, replicas }: WatchedMaster): Diverged[] {
+  const { info, keyCount = 0, replicationId } = master.view ?? {};
+  if (info === undefined) return [];
   const uptimeSeconds = infoNumber(info, 'uptime_in_seconds') ?? Number.POSITIVE_INFINITY;
-  return replicas.filter(({ view }) => {
-    if (view?.linkUp !== false || view.keyCount <= keyCount) return false;
-    const isContinued =
-      info.get('master_replid2') === view.replicationId &&
-      (infoNumber(info, 'second_repl_offset') ?? 0) > (view.offset ?? 0);
-    return (
-      !isContinued &&
-      view.replicationId !== master.view?.replicationId &&
-      uptimeSeconds <= (view.linkDownSeconds ?? -2) + 1
-    );
+  return unlinkedWithKeys(replicas, [replicationId]).flatMap((replica) => {
+    const isFormer = info.get('master_replid2') === replica.view?.replicationId;
+    if (isFormer && offsetOf(replica) < (infoNumber(info, 'second_repl_offset') ?? 0)) return [];
+    const hasRestarted = uptimeSeconds <= (replica.view?.linkDownSeconds ?? 0) + 1;
+    return [{ replica, isFuller: (isFormer || hasRestarted) && isMuchMore(keysOf(replica), keyCount) }];
   });
+}
+
+/** Replicas that have lost their link and are in none of these histories, with the most keys first. */
+function unlinkedWithKeys(replicas: readonly Server[], histories: readonly (string | undefined)[]): Server[] {
+  return replicas
+    .filter(
+      ({ view }) => view?.linkUp === false && view.keyCount > 0 && !histories.includes(view.replicationId),
+    )
+    .filter((replica) => !isOfUnknownAge(replica))
+    .sort((a, b) => keysOf(b) - keysOf(a));
+}
+
+/** Clients may have deleted some keys since. */
+function isMuchMore(keys: number, others: number): boolean {
+  return keys * 0.9 > others;
+}
+
+export function keysOf({ view }: Server): number {
+  return view?.keyCount ?? 0;
 }
 
 function offsetOf({ view }: Server): number {

@@ -30,6 +30,7 @@ export type GroupFindingKind =
   | 'unknown-age'
   | 'old-candidate'
   | 'master-lost-data'
+  | 'other-history'
   | 'refuses-writes'
   | 'stale-replica'
   | 'other-master'

@@ -3,7 +3,15 @@
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { describeLack } from './copies.ts';
-import { type Group, latestView, nameOf, type Server, type WatchedMaster, watchersOf } from './group.ts';
+import {
+  type Group,
+  latestView,
+  nameOf,
+  namesOf,
+  type Server,
+  type WatchedMaster,
+  watchersOf,
+} from './group.ts';
 import { candidatesIn, whyNotPromoted } from './servers.ts';
 
 /** Replicas that may be promoted. Throws a TribError ("unsafe"). */
@@ -44,14 +52,21 @@ export function judgeAge(
   isAllowed: boolean,
 ): string | undefined {
   const message = describeLack(group, watched, contenders);
-  if (message === undefined || isAllowed) return message;
+  if (message === undefined) return describeUnseen(watched);
+  if (isAllowed) return message;
   const other =
     watched.master.view === undefined
       ? `Start ${nameOf(watched.master)} with its data, or promote`
       : 'Promote';
   throw new TribError('unsafe', message, {
-    hint: `Nothing was changed. ${other} a replica that has these writes. To discard them, add --allow-data-loss.`,
+    hint: `Nothing was changed. ${other} a replica that has these writes; see trib check. To discard them, add --allow-data-loss.`,
   });
+}
+
+function describeUnseen({ master, replicas }: WatchedMaster): string | undefined {
+  const silent = replicas.filter(({ view }) => view === undefined);
+  if (master.view !== undefined || silent.length === 0) return undefined;
+  return `${namesOf([master, ...silent])} do not answer, and may have newer writes. Copy their files before you start them.`;
 }
 
 /** The priorities that make Sentinels prefer a replica: they promote the one with the lowest above 0. */

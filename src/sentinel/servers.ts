@@ -3,7 +3,14 @@
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
 import { describeRemedy } from '../cluster/remedy.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
-import { bestCopy, contendersAmong, describeLack, fullerReplicas, isOfUnknownAge } from './copies.ts';
+import {
+  bestCopy,
+  contendersAmong,
+  describeLack,
+  divergedReplicas,
+  isOfUnknownAge,
+  keysOf,
+} from './copies.ts';
 import {
   type Group,
   lastSeen,
@@ -123,11 +130,32 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
   const failover = `trib failover ${formatAddress(group.seed)}`;
   const save = ({ address: { host, port } }: Server): string =>
     `Save the keys now, and copy the RDB file out of the replica's folder: \`redis-cli -h ${host} -p ${port} save\`.`;
-  const [fuller] = fullerReplicas(watched);
-  if (fuller !== undefined) {
-    const message = `Master ${name} (${nameOf(master)}) has restarted with ${master.view?.keyCount} keys, and its replica ${nameOf(fuller)} has ${fuller.view?.keyCount}. The next synchronization deletes them there too.`;
-    const cure = `${save(fuller)} To continue with them, which discards what the master has written since: \`${failover} --master ${name} --force\`.`;
-    return [found('master-lost-data', 'error', watched, message, [master, fuller], cure)];
+  const promote = (replica: Server): string => {
+    const { host, port } = replica.address;
+    const allow =
+      replica.view?.priority === 0
+        ? `\`redis-cli -h ${host} -p ${port} config set replica-priority 100\`, then `
+        : '';
+    return `${allow}\`${failover} ${nameOf(replica)} --master ${name} --force\``;
+  };
+  const [diverged] = divergedReplicas(watched);
+  if (diverged !== undefined) {
+    const { replica, isFuller } = diverged;
+    const counts = `Master ${name} (${nameOf(master)}) has ${keysOf(master)} keys, and does not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
+    const nodes = [master, replica];
+    if (!isFuller)
+      return [
+        found(
+          'other-history',
+          'warning',
+          watched,
+          `${counts} Whether the master has lost writes is unknown.`,
+          nodes,
+          save(replica),
+        ),
+      ];
+    const cure = `${save(replica)} To continue with them, which discards what the master has written since: ${promote(replica)}.`;
+    return [found('master-lost-data', 'error', watched, counts, nodes, cure)];
   }
   const contenders = contendersAmong(candidatesIn(group, watched));
   const lack =
@@ -140,7 +168,7 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
   const cure =
     best === undefined || contenders.includes(best)
       ? keep
-      : `${save(best)} Then promote it: \`${failover} ${nameOf(best)} --master ${name} --force\`. ${keep}`;
+      : `${save(best)} Then promote it: ${promote(best)}. ${keep}`;
   return [
     found(
       'old-candidate',
@@ -252,7 +280,12 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       view.role === 'master'
         ? 'is a master'
         : `follows ${view.master === undefined ? 'another master' : formatAddress(view.master)}`;
-    const cure = `The Sentinels correct this after some seconds. If not, and its own keys are not needed: \`redis-cli -h ${host} -p ${port} replicaof ${master.address.host} ${master.address.port}\`.`;
+    // While the master is down, this may be its successor.
+    const otherwise =
+      master.view === undefined
+        ? ''
+        : ` If not, and its own keys are not needed: \`redis-cli -h ${host} -p ${port} replicaof ${master.address.host} ${master.address.port}\`.`;
+    const cure = `The Sentinels correct this after some seconds.${otherwise}`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], cure)];
   }

@@ -18,10 +18,17 @@ describe('a forced promotion of the replica on 6380', () => {
   it.each<[string, GroupChanges]>([
     ['has not been connected', { ...dead, servers: { 6380: unlinked(-1) } }],
     ['discards the last 600 bytes', { servers: { 6380: unlinked(3, 400) } }],
+    ['discards the 900 of', { servers: { 6381: { ...unlinked(3), replicationId: 'old', keyCount: 900 } } }],
     ['lost its link 8 s before', { ...dead, replicas: [6380], servers: { 6380: unlinked(9) } }],
   ])('needs consent if it "%s"', (words, changes) => {
     expect(() => judge(changes)).toThrow(words);
     expect(judge(changes, true)).toContain(words);
+  });
+
+  it('warns of a replica that cannot be compared', () => {
+    expect(judge({ ...dead, silent: [6379, 6381], servers: { 6380: unlinked(1) } })).toContain(
+      'may have newer writes',
+    );
   });
 
   it('needs none if it had its link until the master failed', () => {
@@ -45,14 +52,28 @@ describe('check', () => {
     });
   });
 
-  it('reports a master that has restarted with fewer keys than its replica', () => {
-    const kindsAfter = (uptime: string): string[] => {
-      const master = { keyCount: 0, replicationId: 'new', info: new Map([['uptime_in_seconds', uptime]]) };
-      return findGroupProblems(groupWith({ servers: { 6379: master, 6380: unlinked(2) } })).map(
-        ({ kind }) => kind,
-      );
-    };
-    expect(kindsAfter('1')).toContain('master-lost-data');
-    expect(kindsAfter('900')).not.toContain('master-lost-data');
+  it.each([
+    ['master-lost-data', 'has restarted empty', 0, { uptime_in_seconds: '1' }],
+    [
+      'master-lost-data',
+      'was promoted with old data',
+      500,
+      { master_replid2: 'history', second_repl_offset: '400' },
+    ],
+    ['other-history', 'has restarted with nearly as many keys', 995, { uptime_in_seconds: '1' }],
+    [
+      'replica-without-link',
+      'continues the data',
+      500,
+      { master_replid2: 'history', second_repl_offset: '1001' },
+    ],
+  ])('reports %s if the master %s', (kind, _, keyCount, fields) => {
+    const master = { keyCount, replicationId: 'new', info: new Map(Object.entries(fields)) };
+    const servers = { 6379: master, 6380: { ...unlinked(2), keyCount: 1000 } };
+    const [first] = findGroupProblems(groupWith({ replicas: [6380], servers }));
+    expect(first?.kind).toBe(kind);
+    expect(first?.cure?.includes('127.0.0.1:6380 --master mymaster --force')).toBe(
+      kind === 'master-lost-data',
+    );
   });
 });

@@ -128,18 +128,22 @@ async function untilCaughtUp(
   candidates: readonly Server[],
   { pool, clock }: Access,
 ): Promise<number> {
-  const { offset: goal } = await askServer(pool, master);
+  const { offset: goal, replicationId } = await askServer(pool, master);
   if (goal === undefined)
     throw new TribError('unsafe', `${nameOf(master)} does not report its replication offset.`);
   const deadlineMs = clock.monotonicMs() + catchUpMs;
   for (const replica of candidates) {
     for (;;) {
-      const { offset = 0 } = await askServer(pool, replica);
-      if (offset >= goal) break;
-      if (clock.monotonicMs() > deadlineMs)
-        throw new TribError('unsafe', `${nameOf(replica)} is ${goal - offset} bytes behind its master.`, {
-          hint: 'Nothing was promoted. Try again when it has caught up.',
+      const view = await askServer(pool, replica);
+      // After a restart, a master counts its offset from 0 again.
+      const behind = view.replicationId === replicationId ? goal - (view.offset ?? 0) : undefined;
+      if (behind !== undefined && behind <= 0) break;
+      if (clock.monotonicMs() > deadlineMs) {
+        const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
+        throw new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
+          hint: `Nothing was promoted. Try again when it has caught up, or see trib check.`,
         });
+      }
       await delay(clock, pollMs);
     }
   }

@@ -1,6 +1,7 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type SentinelGroup, startSentinel } from '../../../src/testing/index.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { until } from '../../helpers/servers/servers.ts';
 
 describe('bundled Sentinels', () => {
   let group: SentinelGroup;
@@ -48,4 +49,20 @@ describe('bundled Sentinels', () => {
     expect(group.master.address).toBe(replica?.address);
     expect(await group.master.call('GET', 'key')).toBe('value');
   });
+});
+
+it('trib failover does not take the offset of an earlier history for all writes', async () => {
+  const group = await startSentinel();
+  onTestFinished(() => group.stop());
+  const { master, sentinels } = group;
+  for (const sentinel of sentinels)
+    await sentinel.call('SENTINEL', 'SET', group.name, 'down-after-milliseconds', 60_000);
+  await master.call('SET', 'old', 'x'.repeat(100_000));
+  await group.ready();
+  await group.replicas[0]?.call('CONFIG', 'SET', 'masterauth', 'wrong');
+  await master.kill();
+  await master.restart({ data: false });
+  await until(() => master.call('SET', 'new', 'value').catch(() => false), 'a write to the restarted master');
+  const { code, stderr } = await trib(['failover', sentinels[0]?.address ?? '']);
+  expect([code, stderr]).toEqual([5, expect.stringContaining('has not synchronized with its master')]);
 });
