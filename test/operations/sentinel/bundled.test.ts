@@ -62,7 +62,10 @@ it('trib failover does not take the offset of an earlier history for all writes'
   await group.replicas[0]?.call('CONFIG', 'SET', 'masterauth', 'wrong');
   await master.kill();
   await master.restart({ data: false });
-  await until(() => master.call('SET', 'new', 'value').catch(() => false), 'a write to the restarted master');
+  await until(
+    () => master.call('SET', 'new', 'value').then(Boolean, () => false),
+    'a write to the restarted master',
+  );
   const { code, stderr } = await trib(['failover', sentinels[0]?.address ?? '']);
   expect([code, stderr]).toEqual([5, expect.stringContaining('has not synchronized with its master')]);
 });
