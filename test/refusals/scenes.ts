@@ -51,8 +51,8 @@ async function lacking(port: number, wanted: readonly string[]): Promise<string[
   return wanted.filter((key) => found.get(key) !== key);
 }
 
-/** Two masters with a replica each, and an empty node. */
-async function startShards(onEnd: Cleanup) {
+/** Two masters with a replica each, and an empty node. A node needs long to load its first function. */
+async function startShards(onEnd: Cleanup, hasFunction = false) {
   const cluster = await startCluster({ masters: 2, replicas: 1, spares: 1, config });
   onEnd(() => cluster.stop());
   const [small, large] = cluster.nodes as [TestNode, TestNode];
@@ -68,7 +68,7 @@ async function startShards(onEnd: Cleanup) {
   // No node may be suspected on a busy machine.
   for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 5000);
   for (const key of keys) await cluster.masterOf(key).call('SET', key, key);
-  for (const master of [small, large]) await master.call('FUNCTION', 'LOAD', library);
+  for (const master of hasFunction ? [small, large] : []) await master.call('FUNCTION', 'LOAD', library);
   await cluster.ready();
   const seeds = [addressOf(large)];
   const scene = (
@@ -228,7 +228,7 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
     };
   },
   async 'add-node as a master'(onEnd) {
-    const { scene, seeds, spare, cluster } = await startShards(onEnd);
+    const { scene, seeds, spare, cluster } = await startShards(onEnd, true);
     return scene(
       (options) =>
         trib.addNode({
@@ -392,7 +392,7 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
     );
   },
   async restore(onEnd) {
-    const { scene, seeds, cluster, large } = await startShards(onEnd);
+    const { scene, seeds, cluster, large } = await startShards(onEnd, true);
     const dir = folder(onEnd);
     await succeed(trib.backup({ seeds, dir }));
     for (const key of keys.slice(1)) await cluster.masterOf(key).call('DEL', key);
