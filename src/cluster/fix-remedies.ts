@@ -31,13 +31,10 @@ export function needsOperator(topology: Topology, recovery: Recovery): boolean {
   );
 }
 
-/**
- * A node that has just restarted does not know yet that it is cut off, but its peers report it as failing. They stop that
- * at the first answer of a node without slots. Source: Redis cluster.c clearNodeFailureIfNeeded.
- */
+/** A node that has just restarted does not know yet that it is cut off, but its peers report it as failing. */
 function mayBeCutOff(node: ClusterNode, { reconnect }: Recovery): boolean {
   if (!isUp(node) || node.suspectedBy.length === 0) return false;
-  return reconnect === 'forgotten' || (reconnect === undefined && node.role === 'replica');
+  return reconnect === 'forgotten' || reconnect === undefined;
 }
 
 /** Names nodes that some have forgotten: newer servers pass a FORGET on, so that soon none may know them. */

@@ -36,6 +36,8 @@ async function run(start: Start, failure?: Failure): Promise<{ watch: Watch; cod
     try {
       const options = { joinTimeoutMs: 4000, replicaTimeoutMs: 4000, client: { patienceMs: 2000 } };
       ({ code, text } = await runToEnd(scene.begin(options)).finally(() => watch.end()));
+      // A lost reply also closes the connection of the test.
+      for (const node of scene.nodes) await node.call('PING').catch(() => {});
       if (code === 0) await scene.expectDone();
       const lost = await scene.lostKeys(code !== 0);
       if (code === 0 || !/\b(?:are|is|may be) (?:lost|missing)\b/.test(text)) expect(lost).toEqual([]);
