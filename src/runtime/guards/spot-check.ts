@@ -62,8 +62,8 @@ export class SpotCheck {
   }
 
   get hasFoundLoss(): boolean {
-    // If no key arrives, there is none for a second look.
-    const isTotal = this.present.length === 0 && this.missing.length >= fewestOfTotalLoss;
+    // If no key arrives, only the few that clients write again are there for a second look.
+    const isTotal = this.missing.length >= Math.max(fewestOfTotalLoss, 10 * this.present.length);
     return this.#places >= fewestPlaces && (isTotal || chanceOf(this.arrivals, this.control) < lossChance);
   }
 
