@@ -1,4 +1,4 @@
-/** Describes a plan file, with defaults for the fields that older versions did not write. */
+/** Describes a plan file, with defaults for the options that older versions did not write. Each kind describes its steps. */
 
 import * as v from 'valibot';
 import { integer } from '../core/schema.ts';

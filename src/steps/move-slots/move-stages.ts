@@ -4,6 +4,7 @@
  * gossip.
  */
 
+import { allEnded } from '../../core/all-ended.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { StepContext } from '../../runtime/context.ts';
@@ -163,13 +164,6 @@ async function moveEmptySlots(
       for (const slot of batch) if (!unclosed.has(slot)) moved(slot, 0);
     }
   };
-  await allSettledOrThrow(Array.from({ length: emptyBatchesAtOnce }, moveBatches));
+  await allEnded(Array.from({ length: emptyBatchesAtOnce }, moveBatches));
   return refilled;
-}
-
-/** Waits for all, so that nothing continues after an error, then throws the first. */
-async function allSettledOrThrow(running: readonly Promise<void>[]): Promise<void> {
-  for (const result of await Promise.allSettled(running)) {
-    if (result.status === 'rejected') throw result.reason;
-  }
 }

@@ -1,0 +1,23 @@
+/** Makes the finding for one cause of an outage, and describes the copies in it. Pure. */
+import { counted } from '../core/counted.ts';
+import { keysOf } from './copies.ts';
+import type { CopyReport, Finding, FindingKind } from './health.ts';
+import type { Remedy } from './remedy.ts';
+import { type ClusterNode, nameOfNode } from './topology.ts';
+
+export function cause(
+  kind: FindingKind,
+  message: string,
+  nodes: readonly ClusterNode[],
+  remedies: readonly Remedy[],
+): Finding {
+  return { kind, severity: 'error', message, nodes: nodes.map(({ id }) => id), slots: [], remedies };
+}
+export function reportCopy(node: ClusterNode): CopyReport {
+  const { id = null, offset = null } = node.view?.replication ?? {};
+  return { id: node.id, address: nameOfNode(node), keys: keysOf(node), replicationId: id, offset };
+}
+
+export function holdings(nodes: readonly ClusterNode[]): string {
+  return nodes.map((node) => `${nameOfNode(node)} has ${counted(keysOf(node), 'key')}`).join(', ');
+}

@@ -1,0 +1,113 @@
+/** Finds the causes and remedies for groups of nodes that are apart, and the copies that joining them would overwrite. Pure. */
+
+import { counted } from '../core/counted.ts';
+import { cause, holdings, reportCopy } from './cause.ts';
+import { hasAllWritesOf, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
+import { fixRemedy, lossyFix } from './fix-remedies.ts';
+import type { Finding } from './health.ts';
+import { isUp, loadingMasters } from './node-state.ts';
+import type { Recovery } from './recovery.ts';
+import { saveRemedy } from './remedies.ts';
+import type { Remedy } from './remedy.ts';
+import { type ClusterNode, namesOf, nodeById, replicasOf, slotHolders, type Topology } from './topology.ts';
+
+export function splitFindings(topology: Topology, recovery: Recovery): Finding[] {
+  const { partitions, memberships, rivals, reconnect, isPartitioned } = recovery;
+  if (!isPartitioned && reconnect === undefined) return [];
+  const nodes = partitions.flat();
+  const connect = networkRemedy(topology);
+  const losers = [...new Set(rivals.filter(({ losesData }) => losesData).map(({ loser }) => loser))];
+  const areTwoClusters = rivals.some(
+    ({ winner, loser }) => !memberships.some((side) => side.includes(winner) && side.includes(loser)),
+  );
+  if (losers.length === 0) {
+    const groups = partitions.map(namesOf).join('; ');
+    if (isPartitioned)
+      return [
+        cause('partition', `These groups of nodes do not reach each other: ${groups}.`, nodes, [
+          ...exposedNodes(topology, recovery).map(saveRemedy),
+          connect,
+        ]),
+      ];
+    if (reconnect === 'forgotten') return [];
+    const message = 'The nodes have new addresses, and look for each other at the old ones.';
+    return [cause('partition', message, nodes, [fixRemedy(topology, recovery, 'Reconnect them')])];
+  }
+  const sides = (areTwoClusters ? memberships : partitions).map((side) => {
+    const keys = side.reduce((sum, node) => sum + (node.role === 'master' ? keysOf(node) : 0), 0);
+    return `${namesOf(side)} with ${counted(keys, 'key')}`;
+  });
+  const keys = losers.reduce((sum, loser) => sum + keysOf(loser), 0);
+  const headline = areTwoClusters
+    ? 'Two clusters are entangled'
+    : 'The cluster is split, and both sides may have taken writes';
+  const message = `${headline}: ${sides.join('; ')}. They claim the same slots. If they join, the masters with the lower epoch delete their keys: ${holdings(losers)}.`;
+  const join = lossyFix(topology, recovery, 'Join them', `up to ${counted(keys, 'key')}`);
+  const separate: Remedy = {
+    action: 'inspect',
+    text: 'To keep both clusters, send no CLUSTER MEET. On each node, run CLUSTER FORGET for every node of the other cluster, all within 60 s',
+  };
+  const next: Remedy[] = isPartitioned
+    ? [connect]
+    : areTwoClusters
+      ? [separate, { ...join, text: 'Or join them', alternative: true }]
+      : [join];
+  return [
+    {
+      ...cause(areTwoClusters ? 'two-clusters' : 'split-brain', message, nodes, [
+        ...[...new Set([...losers, ...exposedNodes(topology, recovery)])].map(saveRemedy),
+        ...next,
+      ]),
+      slots: rivals.flatMap(({ slots }) => slots.ranges()),
+      copies: [...new Set(rivals.flatMap(({ winner, loser }) => [winner, loser]))].map(reportCopy),
+    },
+  ];
+}
+
+/** Nodes that may have the only copy of some keys, and lose it when the sides join. */
+function exposedNodes(topology: Topology, recovery: Recovery): ClusterNode[] {
+  return [...exposedMasters(topology, recovery), ...exposedReplicas(topology, recovery)];
+}
+
+/**
+ * Replicas that will copy a master on another side which does not continue their history. It may have restarted without its
+ * data, and new writes hide that in the number of its keys.
+ */
+function exposedReplicas(topology: Topology, { partitions }: Recovery): ClusterNode[] {
+  return partitions.flatMap((side) =>
+    side.filter((node) => {
+      if (node.role !== 'replica' || keysOf(node) === 0 || node.view?.masterLinkUp === true) return false;
+      const followed = slotsFollowedBy(node);
+      return slotHolders(topology).some(
+        (master) =>
+          isUp(master) &&
+          !side.includes(master) &&
+          (master.id === node.masterId || master.slots.some(({ first }) => followed.has(first))) &&
+          (lagBehind(master, node) ?? 1) > 0,
+      );
+    }),
+  );
+}
+
+/** Masters that may yet be replaced by a replica on another side, which lacks their last writes. */
+function exposedMasters(topology: Topology, { partitions }: Recovery): ClusterNode[] {
+  return partitions.flatMap((side) =>
+    side.filter(
+      (node) =>
+        keysOf(node) > 0 &&
+        node.suspectedBy.some((id) => nodeById(topology, id)?.role === 'master') &&
+        replicasOf(topology, node.id).some(
+          (replica) => isUp(replica) && !side.includes(replica) && !hasAllWritesOf(replica, node),
+        ),
+    ),
+  );
+}
+
+/** A master that is loading may have writes that it discards when the network is back. */
+function networkRemedy(topology: Topology): Remedy {
+  const loading = loadingMasters(topology);
+  if (loading.length === 0)
+    return { action: 'connect', text: 'Restore the network between them, for client ports and bus ports' };
+  const text = `Before you restore the network, let ${namesOf(loading)} finish loading, and check again`;
+  return { action: 'wait', text, nodes: loading.map(({ id }) => id) };
+}
