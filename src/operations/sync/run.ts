@@ -3,6 +3,7 @@ import { whyNoStream } from '../../client/replication-link.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { savedSelection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
@@ -118,8 +119,7 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
     ...{
       fromMaster,
       masters,
-      match: scope.match,
-      onlyDb0: scope.onlyDb0,
+      ...savedSelection(scope.selection),
       functions,
       replaceTarget,
       until,
@@ -153,9 +153,7 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
 
 /** With a pattern, the keys of such a database are named when they are found. */
 async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
-  const used = source.databases.filter(
-    (db) => db !== 0 && scope.hasDatabase(db) && scope.match === undefined,
-  );
+  const used = source.databases.filter((db) => db !== 0 && scope.hasDatabase(db) && !scope.hasPatterns);
   for (const shard of target.shards) {
     const lacking = await lackingDatabases(target.pool.at(shard), used);
     if (lacking.length === 0) continue;
@@ -175,10 +173,10 @@ function* warningsOf(step: SyncKeys, { source, target, scope }: Ends, start: Sta
     yield 'The source denies PSYNC, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
   const present = scope.countIn(target.shards);
   if (step.replaceTarget && start === 'new' && present > 0) {
-    const which =
-      scope.match === undefined
-        ? `The ${present} keys of the target`
-        : `Keys of the target that match ${scope.match}`;
+    const { match, exclude } = scope.selection;
+    const which = !scope.hasPatterns
+      ? `The ${present} keys of the target`
+      : `On the target, the ${new Scope({ match, exclude }).describe()}`;
     yield `${which} will be overwritten or deleted.`;
   }
   yield* clocksBetween(source.clocks, target.clocks);

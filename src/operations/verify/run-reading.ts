@@ -50,7 +50,7 @@ export class Reading {
     if (clock.monotonicMs() - this.#reportedMs < reportEveryMs) return;
     this.#reportedMs = clock.monotonicMs();
     // Each key is listed on both sides.
-    const total = this.#scope.match === undefined ? Math.ceil(this.total / 2) : null;
+    const total = !this.#scope.hasPatterns ? Math.ceil(this.total / 2) : null;
     emit({ type: 'progress', of: 'verify', unit: 'keys', done: Math.ceil(this.#done / 2), total });
   }
 }

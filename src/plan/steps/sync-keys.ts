@@ -4,6 +4,12 @@ import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { integer } from '../../core/schema.ts';
+import {
+  describeSelection,
+  normalSelection,
+  type SavedSelection,
+  savedSelectionFields,
+} from '../../core/selection.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { idsOf, type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
@@ -11,7 +17,7 @@ const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
 
 export const defaultCutoverTimeoutMs = 10_000;
 
-export interface SyncKeys {
+export interface SyncKeys extends SavedSelection {
   readonly kind: 'sync-keys';
   /** Nodes of a cluster, a server, or Sentinels. */
   readonly source: readonly Address[];
@@ -25,8 +31,6 @@ export interface SyncKeys {
   readonly sourceNames?: readonly string[] | undefined;
   /** Number of keys on the source when the plan was made, matching or not. */
   readonly keys: number;
-  readonly match?: string | undefined;
-  readonly onlyDb0: boolean;
   readonly functions: boolean;
   readonly replaceTarget: boolean;
   /** False if the source denies PSYNC. */
@@ -52,8 +56,7 @@ export const syncKeysKind: StepKind<SyncKeys> = {
     sourceNames: v.optional(texts),
     masters: nodes,
     keys: count,
-    match: v.optional(text),
-    onlyDb0: flag,
+    ...savedSelectionFields(),
     functions: flag,
     replaceTarget: flag,
     readsStream: flag,
@@ -61,8 +64,9 @@ export const syncKeysKind: StepKind<SyncKeys> = {
     cutoverTimeoutMs: integer(1),
     stateDir: v.optional(text),
   }),
-  describe: ({ source, masters, keys, match, until }) => {
-    const what = match === undefined ? counted(keys, 'key') : `the keys that match ${match}`;
+  describe: ({ source, masters, keys, until, match, exclude, fromDb }) => {
+    const selection = normalSelection({ match, exclude, fromDb });
+    const what = match === undefined ? counted(keys, 'key') : `the ${describeSelection(selection)}`;
     const from = source.map(formatAddress).join(', ');
     return `sync ${what} from ${from} to ${counted(masters.length, 'master')}${endings[until]}`;
   },

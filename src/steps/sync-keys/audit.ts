@@ -20,7 +20,7 @@ const expiresSoonMs = 60_000;
 /** How many keys one side has more than the other; undefined if a pattern makes counts useless. */
 export async function countDifference(syncer: Syncer): Promise<number | undefined> {
   const { source, target, scope } = syncer.ends;
-  if (scope.match !== undefined) return undefined;
+  if (scope.hasPatterns) return undefined;
   const [from, to] = await syncer.patiently(() => Promise.all([source.look(), target.look()]));
   return Math.abs(scope.countIn(from) - scope.countIn(to));
 }

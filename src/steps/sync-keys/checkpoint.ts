@@ -10,6 +10,7 @@ import { expectSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { systemRandom } from '../../core/random.ts';
 import { integer, tryParseJson } from '../../core/schema.ts';
+import { savedSelection, savedSelectionFields } from '../../core/selection.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Position } from '../../transfer/live/shard.ts';
@@ -55,8 +56,7 @@ function schemaOfFile() {
     version: v.literal(CHECKPOINT_VERSION),
     source: v.array(v.string()),
     target: v.array(v.string()),
-    match: v.optional(v.string()),
-    onlyDb0: v.boolean(),
+    ...savedSelectionFields(),
     feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer() })),
     marks: v.array(v.object({ ...position, runId: v.string(), slots })),
     left: v.object({
@@ -84,8 +84,7 @@ export class Checkpoint {
     this.#ends = ends;
     const own = readAll(dir).find(
       (saved) =>
-        saved.match === scope.match &&
-        saved.onlyDb0 === scope.onlyDb0 &&
+        scope.isSameAs(saved) &&
         // Earlier versions named a single server by its address, so only its stream identifies it.
         [...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) =>
           source.layout.names.includes(name),
@@ -102,7 +101,7 @@ export class Checkpoint {
     const { source, target, scope } = this.#ends;
     const text = JSON.stringify({
       ...{ version: CHECKPOINT_VERSION, source: source.layout.names, target: target.layout.names },
-      ...{ match: scope.match, onlyDb0: scope.onlyDb0, ...progress },
+      ...{ ...savedSelection(scope.selection), ...progress },
     });
     if (text === this.#text) return;
     if (this.#text === '') makeFolder(this.dir);

@@ -43,7 +43,7 @@ export async function compareLibraries(
   const all = await librariesOn(target);
   return shards.flatMap((node, index) => {
     const present = all[index] as Libraries;
-    const names = new Set([...(scope.match === undefined ? present.keys() : []), ...wanted.keys()]);
+    const names = new Set([...(!scope.hasPatterns ? present.keys() : []), ...wanted.keys()]);
     return [...names]
       .filter((name) => wanted.get(name) !== present.get(name))
       .map((name): LibraryDifference => {

@@ -174,7 +174,7 @@ class Sync {
       phase: lagMs === null ? 'copying' : this.#phase,
       written: this.#written,
       deleted,
-      onSource: isSourceKnown && scope.match === undefined ? scope.countIn(source.shards) : null,
+      onSource: isSourceKnown && !scope.hasPatterns ? scope.countIn(source.shards) : null,
       waiting: changes.keyCount,
       refused: obstacles.keys.length,
       lagMs,

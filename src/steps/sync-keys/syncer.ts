@@ -140,7 +140,7 @@ export class Syncer {
     const { source, target, scope } = this.ends;
     if (this.#cutover === 'done') this.#save(await countWrites(source));
     // With a pattern, others may write to the target. After a cutover that ran out of time, a round may still do so.
-    else if (scope.match === undefined && !this.isUrgent) this.#save(await countWrites(target));
+    else if (!scope.hasPatterns && !this.isUrgent) this.#save(await countWrites(target));
   }
 
   close(): void {

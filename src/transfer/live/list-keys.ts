@@ -87,7 +87,7 @@ export class KeyLister {
 
   async #advance(scan: Scan): Promise<KeyName[]> {
     const { shard, db, slots } = scan;
-    const { match } = this.#scope;
+    const match = this.#scope.scanPattern;
     const command = [
       'SCAN',
       scan.cursor,
@@ -106,6 +106,6 @@ export class KeyLister {
     scan.cursor = String(reply[0]);
     return keysIn(reply[1])
       .map((key) => ({ db, key: key.latin1Slice() }))
-      .filter(({ key }) => slots.has(keySlot(key)));
+      .filter(({ key }) => slots.has(keySlot(key)) && this.#scope.hasKey(key));
   }
 }

@@ -1,31 +1,61 @@
 /** Defines which keys a sync or a comparison covers. Pure. */
 import { escapeBytes } from '../../core/escape.ts';
+import {
+  describeSelection,
+  type NormalSelection,
+  normalSelection,
+  type Selection,
+} from '../../core/selection.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
 import type { KeyName } from '../write/entries.ts';
 import type { Shard } from './shard.ts';
 
-export class Scope {
-  /** As for SCAN; undefined for all keys. */
-  readonly match: string | undefined;
-  readonly onlyDb0: boolean;
-  readonly #latin1: string | undefined;
+export type { Selection };
 
-  constructor({
-    match,
-    onlyDb0 = false,
-  }: { readonly match?: string | undefined; readonly onlyDb0?: boolean }) {
-    this.match = match === '*' ? undefined : match;
-    this.onlyDb0 = onlyDb0;
-    this.#latin1 = this.match && Buffer.from(this.match).latin1Slice();
+/** Databases are those of the target: with `fromDb`, the source presents that one as database 0. */
+export class Scope {
+  /** Plain data, equal for selections that differ only in the order of their patterns. */
+  readonly selection: NormalSelection;
+  readonly hasPatterns: boolean;
+  /** In latin1. Every key in scope starts with exactly one of them. Empty if a key may start with anything. */
+  readonly prefixes: readonly string[];
+  readonly #match: readonly string[];
+  readonly #exclude: readonly string[];
+
+  /** Throws a TribError ("usage"). */
+  constructor(selection: Selection) {
+    this.selection = normalSelection(selection);
+    const { match = [], exclude = [] } = this.selection;
+    this.#match = match.map(latin1Of);
+    this.#exclude = exclude.map(latin1Of);
+    this.hasPatterns = match.length + exclude.length > 0;
+    this.prefixes = prefixesOf(this.#match);
+  }
+
+  /** For SCAN, which takes one pattern. Its keys still have to pass `hasKey`. */
+  get scanPattern(): string | undefined {
+    const { match } = this.selection;
+    return match?.length === 1 ? match[0] : undefined;
+  }
+
+  /** Such as "keys of database 2 that match a:* or b:*", without an article. The database is that of the source. */
+  describe(): string {
+    return describeSelection(this.selection);
+  }
+
+  isSameAs(other: Selection): boolean {
+    return JSON.stringify(this.selection) === JSON.stringify(normalSelection(other));
   }
 
   hasDatabase(db: number): boolean {
-    return !this.onlyDb0 || db === 0;
+    return db === 0 || (!this.selection.onlyDb0 && this.selection.fromDb === undefined);
   }
 
   hasKey(key: string): boolean {
-    return this.#latin1 === undefined || globMatches(this.#latin1, key);
+    if (!this.hasPatterns) return true;
+    const matches = (pattern: string): boolean => globMatches(pattern, key);
+    return (this.#match.length === 0 || this.#match.some(matches)) && !this.#exclude.some(matches);
   }
 
   has({ db, key }: KeyName): boolean {
@@ -38,6 +68,19 @@ export class Scope {
       .flatMap(({ info }) => infoDatabases(info))
       .reduce((sum, { database, keys }) => sum + (this.hasDatabase(database) ? keys : 0), 0);
   }
+}
+
+function latin1Of(pattern: string): string {
+  return Buffer.from(pattern).latin1Slice();
+}
+
+function prefixesOf(patterns: readonly string[]): string[] {
+  const literals = patterns.map((pattern) =>
+    (/^(?:\\.|[^*?[\\])*/s.exec(pattern)?.[0] ?? '').replace(/\\(.)/gs, '$1'),
+  );
+  if (literals.includes('')) return [];
+  const all = [...new Set(literals)].sort();
+  return all.filter((prefix) => !all.some((other) => other !== prefix && prefix.startsWith(other)));
 }
 
 /** For the operator. */

@@ -1,0 +1,77 @@
+/** Which keys of a source the user has chosen, as plain data. Pure. */
+import * as v from 'valibot';
+import { TribError } from './errors.ts';
+import { integer } from './schema.ts';
+
+export interface Selection {
+  /** Only the keys that match one of these patterns, as for SCAN. */
+  readonly match?: string | readonly string[] | undefined;
+  /** Leave out the keys that match one of these patterns. */
+  readonly exclude?: string | readonly string[] | undefined;
+  /** Skip keys of other databases; otherwise the cluster must have these databases. */
+  readonly onlyDb0?: boolean | undefined;
+  /** Only this database of the source, which becomes database 0. */
+  readonly fromDb?: number | undefined;
+}
+
+/** Patterns are sorted and occur once. What selects all keys is absent, and `fromDb: 0` is `onlyDb0`. */
+export interface NormalSelection {
+  readonly match?: readonly string[];
+  readonly exclude?: readonly string[];
+  readonly onlyDb0?: true;
+  readonly fromDb?: number;
+}
+
+/** Throws a TribError ("usage"). */
+export function normalSelection({ onlyDb0, fromDb, ...patterns }: Selection): NormalSelection {
+  if (fromDb !== undefined && !(Number.isSafeInteger(fromDb) && fromDb >= 0))
+    throw new TribError('usage', `fromDb must be the number of a database, not ${fromDb}.`);
+  if (onlyDb0 && fromDb)
+    throw new TribError('usage', `--only-db0 contradicts the choice of database ${fromDb}: leave it out.`);
+  const match = sorted(patterns.match);
+  const exclude = sorted(patterns.exclude);
+  return {
+    ...(match.length > 0 && !match.includes('*') && { match }),
+    ...(exclude.length > 0 && { exclude }),
+    ...((onlyDb0 || fromDb === 0) && { onlyDb0: true }),
+    ...(fromDb !== undefined && fromDb > 0 && { fromDb }),
+  };
+}
+
+function sorted(patterns: Selection['match'] = []): string[] {
+  return [...new Set([patterns].flat())].sort();
+}
+
+/** Such as "keys of database 2 that match a:* or b:*". */
+export function describeSelection({ match, exclude, onlyDb0, fromDb }: NormalSelection): string {
+  const database = onlyDb0 ? 0 : fromDb;
+  const conditions = [
+    ...(match === undefined ? [] : [`match ${match.join(' or ')}`]),
+    ...(exclude === undefined ? [] : [`do not match ${exclude.join(' or ')}`]),
+  ];
+  return [
+    'keys',
+    ...(database === undefined ? [] : [`of database ${database}`]),
+    ...(conditions.length === 0 ? [] : [`that ${conditions.join(' and ')}`]),
+  ].join(' ');
+}
+
+/** The fields of a plan or a state file. `new Scope` takes them. */
+export interface SavedSelection extends Selection {
+  readonly onlyDb0: boolean;
+}
+
+/**
+ * Earlier versions know one pattern and `onlyDb0`, and ignore other fields. For any other selection, `match` is a
+ * list, so that they reject the file and do not take it for one about other keys.
+ */
+export function savedSelection({ match, exclude, onlyDb0, fromDb }: NormalSelection): SavedSelection {
+  const isPlain = exclude === undefined && fromDb === undefined && (match?.length ?? 0) <= 1;
+  return { match: isPlain ? match?.[0] : (match ?? ['*']), exclude, onlyDb0: onlyDb0 ?? false, fromDb };
+}
+
+/** For the schema of an object that has the fields of a `SavedSelection`. */
+export function savedSelectionFields() {
+  const patterns = v.optional(v.union([v.string(), v.array(v.string())]));
+  return { match: patterns, exclude: patterns, onlyDb0: v.boolean(), fromDb: v.optional(integer()) };
+}
