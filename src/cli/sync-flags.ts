@@ -1,17 +1,16 @@
 /** Flags of `trib sync` and `trib verify`: which keys they cover, and how they reach their source. */
+
 import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { TribError } from '../core/errors.ts';
 import { type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
+import { type SelectionFlags, selectionFlags, selectionOf } from './selection-flags.ts';
 import { sourceFlags } from './source-flags.ts';
 import { type TlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
 
 /** Values of `syncFlags`, and of --from. */
-export interface SyncFlags {
-  readonly from?: string | undefined;
+export interface SyncFlags extends SelectionFlags {
   readonly 'from-master'?: string | undefined;
-  readonly match?: string | undefined;
-  readonly 'only-db0': boolean;
   readonly functions: boolean;
   readonly 'from-tls': boolean;
   readonly 'from-cacert'?: string | undefined;
@@ -24,7 +23,7 @@ export interface SyncFlags {
 const helpGroup = 'SOURCE';
 
 export const syncFlags = {
-  match: string({ summary: 'Only the keys that match this pattern, as for SCAN.', helpValue: 'PATTERN' }),
+  ...selectionFlags,
   'only-db0': boolean({ summary: 'Only the keys of database 0.' }),
   functions: boolean({ summary: 'Include function libraries.', default: true, allowNo: true }),
   'from-master': string({
@@ -50,10 +49,8 @@ export const syncFlags = {
 };
 
 /** Throws a TribError ("usage"). */
-export function scopeOf({ match, functions, 'only-db0': onlyDb0 }: SyncFlags) {
-  // An unset variable in a script must not select nothing, and succeed.
-  if (match === '') throw new TribError('usage', '--match needs a pattern, such as "user:*".');
-  return { match, onlyDb0, functions };
+export function scopeOf(flags: SyncFlags) {
+  return { ...selectionOf(flags), functions: flags.functions };
 }
 
 export interface GivenSource {
@@ -68,12 +65,6 @@ export interface GivenSource {
 export async function sourceOf(flags: SyncFlags): Promise<GivenSource> {
   if (!flags.from) throw new TribError('usage', 'Missing --from HOST:PORT, a node of the source.');
   const source = parseEndpoints([flags.from]);
-  // The URL of an application often names its database, and ignoring that would select other keys.
-  const [, database] = /:\/\/[^/]*\/([1-9]\d*)(?:[?,\s]|$)/.exec(flags.from) ?? [];
-  if (database !== undefined)
-    throw new TribError('usage', `--from cannot select database ${database}: keys keep their database.`, {
-      hint: `Leave out /${database}. To choose keys, use --match.`,
-    });
   const byUrl = source.some(({ tls }) => tls);
   const own: TlsFlags = {
     tls: flags['from-tls'],

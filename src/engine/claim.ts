@@ -12,6 +12,7 @@ import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
+import { normalSelection } from '../core/selection.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
@@ -130,5 +131,8 @@ export class Claim {
 
 /** Only runs of one family conflict. A sync follows every change of its target but another sync of the same keys. */
 function familyOf({ steps: [step] }: Plan): string {
-  return step?.kind === 'sync-keys' ? `trib-sync-${Buffer.from(step.match ?? '').toString('hex')}` : 'trib';
+  if (step?.kind !== 'sync-keys') return 'trib';
+  // Syncs that differ only in their exclusions or their database still write the same keys.
+  const { match = [] } = normalSelection({ match: step.match });
+  return `trib-sync-${match.map((pattern) => Buffer.from(pattern).toString('hex')).join('-')}`;
 }

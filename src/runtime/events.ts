@@ -181,6 +181,8 @@ export type TribEvent =
       readonly keys: number;
       readonly databases: readonly { readonly db: number; readonly keys: number }[];
       readonly others: readonly { readonly db: number; readonly keys: number }[];
+      /** The chosen database, which becomes database 0. */
+      readonly fromDb?: number;
     }
   /** Imported keys were written to a master; `names`, if reported, with non-ASCII bytes escaped. */
   | {

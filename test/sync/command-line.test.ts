@@ -6,7 +6,7 @@ import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { clusterOn, fromCluster, fromServer, Scene } from './scene.ts';
+import { clusterOn, fromCluster, Scene } from './scene.ts';
 
 it('cuts over from a source with its own password and TLS, and prints a command that releases it', async () => {
   const server = await startServer({ password: 'source-secret', tls: true });
@@ -46,23 +46,6 @@ it('cuts over from a source with its own password and TLS, and prints a command 
     stdout: '[ERR] 1 difference in 2 keys:\n    - a: another value\n',
     stderr: '',
   });
-});
-
-it('refuses a URL of the source that selects a database', async () => {
-  await using scene = await fromServer(['bundled', 'bundled']);
-  const [target = '', , source] = scene.words;
-  for (const command of ['sync', 'verify']) {
-    const run = (path: string) =>
-      trib([
-        command,
-        target,
-        '--from',
-        `redis://${source}${path}`,
-        ...(command === 'sync' ? ['--dry-run'] : []),
-      ]);
-    expect(await run('/3')).toMatchObject({ code: 2, stderr: expect.stringContaining('Leave out /3.') });
-    expect(await run('/0')).toMatchObject({ code: 0 });
-  }
 });
 
 it('obeys --rate and trib pace, and continues after kill -9 and Ctrl-C', needs('time'), async () => {

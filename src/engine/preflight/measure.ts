@@ -5,7 +5,8 @@ import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { RestoreFiles, Step } from '../../plan/plan.ts';
-import { databasesOfStep } from '../../plan/steps/import-keys.ts';
+import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
+import { selectionOfStep } from '../../plan/steps/restore-files.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -13,6 +14,7 @@ import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
 import { readKeysOf } from '../../transfer/backup/verify.ts';
+import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { Scope as KeyScope } from '../../transfer/live/scope.ts';
 import { earliestClock } from '../../transfer/server-clock.ts';
 import type { LargeKey, Load, Route, Server } from './facts.ts';
@@ -64,7 +66,11 @@ export async function measure(step: Step, routes: readonly Route[], scope: Scope
   if (source === undefined || way === 'promote') return [noLoad];
   if (step.kind === 'sync-keys') return measureSync(new KeyScope(step), routes, scope);
   if (step.kind === 'import-keys') {
-    const wanted = { hasDatabase: (db: number) => databasesOfStep(step).includes(db), hasKey: () => true };
+    const wanted = {
+      hasDatabase: (db: number) => databasesOfStep(step).includes(db),
+      hasKey: () => true,
+      fromDb: fromDbOfStep(step),
+    };
     return measureImport(wanted, source, routes, scope);
   }
   if (!('slots' in step)) {
@@ -85,8 +91,19 @@ function budgetOf({ effort, steps }: Scope): number {
   return Math.max(measuredKeys.rough, Math.ceil(measuredKeys[effort] / steps));
 }
 
+/** Databases are those of the source. `fromDb` becomes database 0. */
+interface Wanted extends Pick<KeyScope, 'hasDatabase' | 'hasKey'> {
+  readonly fromDb: number | undefined;
+}
+
 /** The routes are in the order of their sources. */
-async function measureSync(wanted: KeyScope, routes: readonly Route[], scope: Scope): Promise<Load[]> {
+async function measureSync(keys: KeyScope, routes: readonly Route[], scope: Scope): Promise<Load[]> {
+  const { fromDb } = keys.selection;
+  const wanted: Wanted = {
+    hasDatabase: (db) => keys.hasDatabase(swapDatabase(db, fromDb)),
+    hasKey: (key) => keys.hasKey(key),
+    fromDb,
+  };
   const sources = [...new Set(routes.flatMap(({ source }) => source ?? []))];
   const shared = { ...scope, steps: sources.length };
   const loads = sources.map((source) =>
@@ -101,7 +118,7 @@ async function measureSync(wanted: KeyScope, routes: readonly Route[], scope: Sc
 }
 
 async function measureImport(
-  wanted: Pick<KeyScope, 'hasDatabase' | 'hasKey'>,
+  wanted: Wanted,
   source: Server,
   routes: readonly Route[],
   scope: Scope,
@@ -124,7 +141,7 @@ async function measureImport(
           count: Math.round((count * owned.length) / Math.max(1, keys.length)),
         };
       });
-      return weigh(own, source, target, scope);
+      return weigh(own, source, target, scope, wanted.fromDb);
     }),
   );
 }
@@ -134,6 +151,7 @@ async function weigh(
   source: Server,
   target: Server,
   scope: Scope,
+  fromDb = 0,
 ): Promise<Load> {
   const { dataBytes } = memoryOf(source.info);
   const averageBytes = dataBytes / Math.max(1, infoKeyCount(source.info));
@@ -144,7 +162,8 @@ async function weigh(
     const sizes = await askSizes(client, keys, source.id !== '');
     const known = sizes.filter((size) => size !== undefined);
     // A repeated import finds keys that are there already.
-    const present = source.id === '' ? await presentSizes(target, database, keys, scope) : [];
+    const present =
+      source.id === '' ? await presentSizes(target, swapDatabase(database, fromDb), keys, scope) : [];
     const grown = sizes.map((size = 0, index) => (size === 0 ? 0 : size - (present[index] || -tableBytes)));
     const scaled = (grown.reduce((sum, bytes) => sum + bytes, 0) * count) / known.length;
     if (known.length === count) load.bytes += scaled || 0;
@@ -214,10 +233,10 @@ async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope:
   const byId = new Map(loads.map((load) => [load.target.id, load]));
   const targets = routes.map(({ target }) => scope.connect(target));
   const nowMs = (await earliestClock(targets, scope.clock)).nowMs();
+  const wanted = new KeyScope(selectionOfStep(step));
   for (const file of step.files) {
     for await (const { keys } of readKeysOf(file)) {
-      for (const found of keys) {
-        if (found.db !== 0 && step.allDatabases !== true) continue;
+      for (const found of keys.flatMap((key) => wanted.fromSource(key) ?? [])) {
         const { db, object, expireAtMs } = found;
         const load = byId.get(owners[keySlot(found.key)]?.id ?? '');
         if (load === undefined || (expireAtMs !== -1 && expireAtMs <= nowMs)) continue;

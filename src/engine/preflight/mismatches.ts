@@ -5,7 +5,7 @@
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { databasesOfStep } from '../../plan/steps/import-keys.ts';
+import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
 import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
 import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -45,9 +45,10 @@ export async function findMismatches(
     step.kind === 'import-keys'
       ? databasesOfStep(step)
       : infoDatabases(source.info).map(({ database }) => database);
+  const fromDb = step.kind === 'import-keys' ? fromDbOfStep(step) : undefined;
   const databases = await lackingDatabases(
     connect(target),
-    used.filter((database) => database !== 0),
+    used.filter((database) => database !== 0 && database !== fromDb),
   );
   if (databases.length > 0) return [{ kind: 'databases', databases }];
   return [...ofFormat, ...(await compareTypes(pair, used, topology, connect))];

@@ -3,6 +3,7 @@
 import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { type MoveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
+import { type DatabaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import type { Session } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
@@ -10,8 +11,7 @@ import { type Endpoint, formatAddress, parseEndpoint } from '../../protocol/text
 import { output } from './lines.ts';
 import { importKeys } from './run.ts';
 
-export interface ImportFlags extends ChangeFlags, Omit<MoveFlags, 'engine'> {
-  readonly from?: string | undefined;
+export interface ImportFlags extends ChangeFlags, DatabaseFlags, Omit<MoveFlags, 'engine'> {
   readonly 'from-master'?: string | undefined;
   readonly copy: boolean;
 }
@@ -26,6 +26,7 @@ export async function runImport(
     throw new TribError('usage', 'Missing --from HOST:PORT, the server to import from.');
   }
   const source = parseEndpoint(flags.from);
+  const fromDb = fromDbOf(flags);
   const session = await openSession(seeds, source);
   const [seed] = seeds;
   if (session.mode === 'human' && !session.isTerminal && seed !== undefined) {
@@ -36,7 +37,7 @@ export async function runImport(
   await runChange(session, { output, flags, question: 'Do you want to import these keys?' }, (options) =>
     importKeys({
       ...options,
-      ...{ seeds, source, moveOptions },
+      ...{ seeds, source, fromDb, moveOptions },
       fromMaster: flags['from-master'],
       copy: flags.copy,
     }),

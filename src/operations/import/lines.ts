@@ -15,19 +15,25 @@ export const output: Output = {
     event(event, session) {
       if (event.type !== 'source-counted') return undefined;
       return event.others.flatMap(({ db, keys }) => {
-        const text = `${counted(keys, 'key')} of database ${db} will not be imported: the cluster does not have that database.`;
+        const text = `${counted(keys, 'key')} of database ${db} will not be imported: the cluster does not have that database. ${intoDatabase0(db)}`;
         return notice('warning', text, session);
       });
     },
   },
 };
 
+function intoDatabase0(db: number): string {
+  return `--from-db ${db} imports it into database 0.`;
+}
+
 function eventLines(event: TribEvent, { paint }: Session): string[] {
   switch (event.type) {
     case 'source-counted': {
-      const { databases, others } = event;
+      const { databases, others, fromDb = 0 } = event;
       // redis-cli prints the line for database 0 even if that is empty.
-      const imported = databases.some(({ db }) => db === 0) ? databases : [{ db: 0, keys: 0 }, ...databases];
+      const imported = databases.some(({ db }) => db === fromDb)
+        ? databases
+        : [{ db: fromDb, keys: 0 }, ...databases];
       return [
         ...imported.map(({ db, keys }) => `*** Importing ${keys} keys from DB ${db}`),
         ...others.map(

@@ -11,6 +11,8 @@ export interface ImportRequest {
   readonly sourceId: string;
   /** Source databases that hold keys and exist in the cluster, in ascending order. */
   readonly databases: readonly DatabaseKeys[];
+  /** The only one of `databases`, which becomes database 0. */
+  readonly fromDb?: number | undefined;
   /** Keep the keys on the source. */
   readonly copy: boolean;
   readonly options: MoveOptions;
@@ -19,7 +21,7 @@ export interface ImportRequest {
 /** Throws a TribError ("unsafe") if the cluster has a problem. */
 export function planImport(
   topology: Topology,
-  { source, sourceId, databases, copy, options }: ImportRequest,
+  { source, sourceId, databases, fromDb, copy, options }: ImportRequest,
 ): PlainPlan {
   refuseUnwritable(topology, 'importing keys');
   const masters = slotHolders(topology).map(refTo);
@@ -43,7 +45,7 @@ export function planImport(
               masters,
               copy,
               keys,
-              ...(onlyFirst ? {} : { databases: numbers }),
+              ...(onlyFirst ? {} : { databases: fromDb === undefined ? numbers : { from: fromDb } }),
             },
           ],
   };

@@ -1,8 +1,10 @@
 /** Imports the keys of an external server, of all types and databases, each to the master of its slot. */
+
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import { normalSelection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
@@ -12,8 +14,9 @@ import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
-import { inspectSource, masterBehind, poolOfSource } from '../../steps/import-keys/source.ts';
+import { inspectSource, masterBehind, poolOfSource, refuseReplica } from '../../steps/import-keys/source.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
+import { emptyDatabase, noSuchDatabase } from '../../transfer/live/from-db.ts';
 import { planImport } from './plan.ts';
 
 export interface ImportOptions extends SeededOptions {
@@ -21,6 +24,8 @@ export interface ImportOptions extends SeededOptions {
   readonly source: Address;
   /** Name of the master, if the source is a Sentinel that watches several. */
   readonly fromMaster?: string | undefined;
+  /** Only this database of the source, which becomes database 0. */
+  readonly fromDb?: number | undefined;
   /** Keep the keys on the source. */
   readonly copy?: boolean;
   readonly moveOptions?: MoveOptions;
@@ -32,6 +37,8 @@ export interface ImportOptions extends SeededOptions {
  */
 export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
+    const { fromDb } = options;
+    normalSelection({ fromDb });
     // Slots may be moving, as long as the nodes come to agree.
     const topology = yield* surveySettled(tools, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
@@ -47,8 +54,17 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
         yield { type: 'note', severity: 'note', message };
       }
       const found = await inspectSource(sources, source);
-      const lacking = await databasesLackedBy(topology, tools.pool, found);
-      for (const entry of found) (lacking.has(entry.database) ? others : databases).push(entry);
+      await refuseReplica(sources, source);
+      if (fromDb === undefined) {
+        const lacking = await databasesLackedBy(topology, tools.pool, found);
+        for (const entry of found) (lacking.has(entry.database) ? others : databases).push(entry);
+      } else databases.push(...found.filter(({ database }) => database === fromDb));
+      const empty = emptyDatabase(fromDb, found, 'the source');
+      if (fromDb !== undefined && empty !== undefined) {
+        if ((await lackingDatabases(sources.at(source), [fromDb])).length > 0)
+          throw noSuchDatabase(formatAddress(source.address), fromDb);
+        yield { type: 'note', severity: 'warning', message: empty };
+      }
       await refuseNewerSource(sources.at(source), databases, topology, tools.pool);
     } finally {
       sources.close();
@@ -59,11 +75,13 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
       keys: databases.reduce((sum, { keys }) => sum + keys, 0),
       databases: databases.map(({ database: db, keys }) => ({ db, keys })),
       others: others.map(({ database: db, keys }) => ({ db, keys })),
+      ...(fromDb !== undefined && { fromDb }),
     };
     const plan = planImport(topology, {
       source: source.address,
       sourceId: source.id,
       databases,
+      fromDb,
       copy: options.copy ?? false,
       options: options.moveOptions ?? defaultMoveOptions,
     });

@@ -2,15 +2,15 @@
 
 import { type ChangeFlags, runChange } from '../../cli/change.ts';
 import { seedsOf } from '../../cli/seeds.ts';
+import { type SelectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import type { OpenSession } from '../../cli/session.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Endpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
 import { restore } from './run.ts';
 
-export interface RestoreFlags extends ChangeFlags {
+export interface RestoreFlags extends ChangeFlags, SelectionFlags {
   readonly replace: boolean;
-  readonly 'only-db0': boolean;
   readonly partial: boolean;
   readonly functions: boolean;
 }
@@ -27,11 +27,12 @@ export async function runRestore(
     throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
   }
   const seeds = clusterIn(nodes);
+  const selection = selectionOf(flags);
   const session = await openSession(seeds);
   const request = {
     dir,
     replace: flags.replace,
-    onlyDb0: flags['only-db0'],
+    ...selection,
     functions: flags.functions,
     partial: flags.partial,
   };

@@ -3,6 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { selectionFlags } from '../../cli/selection-flags.ts';
 
 export class Restore extends TribCommand {
   static override group = { name: 'data', position: 3 } as const;
@@ -18,6 +19,7 @@ export class Restore extends TribCommand {
   static override strict = false;
   static override flags = {
     replace: boolean({ summary: 'Overwrite conflicting keys and functions.' }),
+    ...selectionFlags,
     'only-db0': boolean({ summary: 'Restore only the keys of database 0.' }),
     partial: boolean({ summary: 'Accept a backup that lacks slots, or was made while slots moved.' }),
     functions: boolean({

@@ -1,6 +1,7 @@
 /** Plans the restore of a verified backup to a cluster. Pure. */
 
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import type { Selection } from '../../core/selection.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { VerifiedFile } from '../../plan/steps/restore-files.ts';
@@ -11,6 +12,8 @@ export interface RestoreRequest {
   readonly replace: boolean;
   /** Skip keys of databases other than 0. */
   readonly onlyDb0: boolean;
+  /** Takes the place of `onlyDb0`. `keys`: how many it selects, by the path of their file. */
+  readonly chosen?: { readonly selection: Selection; readonly keys: ReadonlyMap<string, number> };
   readonly functions: boolean;
 }
 
@@ -20,8 +23,12 @@ export interface RestoreRequest {
  */
 export function planRestore(topology: Topology, request: RestoreRequest): PlainPlan {
   refuseUnwritable(topology, 'restoring a backup');
-  const { files } = request;
+  const { files, chosen } = request;
   const allDatabases = !request.onlyDb0 && files.some(({ otherKeys }) => otherKeys > 0);
+  const planned = (found: FoundFile): VerifiedFile => {
+    if (chosen !== undefined) return verifiedOnly(found, chosen.keys.get(found.file) ?? 0);
+    return verifiedOnly(found, found.keys + (allDatabases ? found.otherKeys : 0));
+  };
   const masters = slotHolders(topology).map(refTo);
   const steps: Step[] = [];
   const withFunctions = request.functions ? files.filter(({ functions }) => functions.length > 0) : [];
@@ -30,15 +37,17 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
     steps.push({
       kind: 'load-functions',
       masters,
-      files: withFunctions.map((file) => verifiedOnly(file, allDatabases)),
+      files: withFunctions.map(planned),
       libraries: [...libraries.keys()],
     });
   }
   steps.push({
     kind: 'restore-files',
     masters,
-    files: files.map((file) => verifiedOnly(file, allDatabases)),
-    ...(allDatabases && { allDatabases }),
+    files: files.map(planned),
+    ...(chosen
+      ? { allDatabases: 'selection', selection: chosen.selection }
+      : allDatabases && { allDatabases }),
   });
   return {
     version: PLAN_VERSION,
@@ -49,14 +58,14 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
   };
 }
 
-function verifiedOnly(found: FoundFile, allDatabases: boolean): VerifiedFile {
-  const { file, bytes, sha256, modifiedMs, keys, otherKeys, slots } = found;
+function verifiedOnly(found: FoundFile, keys: number): VerifiedFile {
+  const { file, bytes, sha256, modifiedMs, slots } = found;
   return {
     file,
     bytes,
     sha256,
     modifiedMs,
-    keys: allDatabases ? keys + otherKeys : keys,
+    keys,
     ...(slots && { slots }),
   };
 }

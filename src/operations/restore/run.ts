@@ -2,8 +2,10 @@
  * Restores a backup, or any RDB files, to a running cluster of any number of shards. Verifies every file completely,
  * and checks that the cluster can hold every key, before it writes the first one.
  */
+
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
+import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
@@ -12,6 +14,7 @@ import { channel } from '../../runtime/channel.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions, Tools } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
+import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
 import { verifyFiles } from '../../transfer/backup/verify-files.ts';
@@ -19,13 +22,11 @@ import { clockWarnings } from '../../transfer/clock-warnings.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
 import { planRestore } from './plan.ts';
 
-export interface RestoreOptions extends SeededOptions {
+export interface RestoreOptions extends SeededOptions, Selection {
   /** Folder of a backup or of RDB files. */
   readonly dir: string;
   /** Overwrite keys that exist with other values. */
   readonly replace?: boolean;
-  /** Skip keys of other databases; otherwise the cluster must have these databases. */
-  readonly onlyDb0?: boolean;
   /** Accept a backup that lacks slots, or was made while slots moved. */
   readonly partial?: boolean;
   /** Load function libraries; default true. */
@@ -41,6 +42,7 @@ const progressEveryMs = 100;
 export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
   return withTools(options, async function* (tools) {
     const { partial = false } = options;
+    const choice = new Choice(options);
     const listing = await listFiles(options.dir, partial);
     // Slots may be moving, as long as the nodes come to agree.
     const topology = yield* surveySettled(tools, options.seeds);
@@ -54,15 +56,20 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     for (const message of clockWarnings(clocks, 'the cluster'))
       yield { type: 'note', severity: 'warning', message };
     const holdable = masters.length === 0 ? undefined : await Holdable.in(masters, tools.pool, tools.clock);
-    const check = (key: RdbKey): Promise<void> | undefined =>
-      options.onlyDb0 === true && key.db !== 0 ? undefined : holdable?.check(key);
+    const check = (key: RdbKey, file: string): Promise<void> | undefined => {
+      const chosen = choice.take(key, file);
+      return chosen && holdable?.check(chosen);
+    };
     const files = yield* verify(listing, partial, check, tools);
+    choice.refuseEmpty();
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
+    const { selection, hasPatterns } = choice.scope;
     const plan = planRestore(topology, {
       files,
       replace: options.replace ?? false,
-      onlyDb0: options.onlyDb0 ?? false,
+      onlyDb0: selection.onlyDb0 ?? false,
+      ...((hasPatterns || selection.fromDb !== undefined) && { chosen: { selection, keys: choice.keys } }),
       functions: options.functions ?? true,
     });
     yield yield* runPlan(plan, topology, tools, options);
@@ -72,7 +79,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
 function verify(
   listing: Listing,
   partial: boolean,
-  check: (key: RdbKey) => Promise<void> | undefined,
+  check: (key: RdbKey, file: string) => Promise<void> | undefined,
   { clock }: Tools,
 ): AsyncGenerator<TribEvent, FoundFile[]> {
   let reportedMs = 0;

@@ -1,9 +1,10 @@
 /** Copies a cluster or server to another cluster while applications write to it, and releases it after a cutover. */
+
 import { whyNoStream } from '../../client/replication-link.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { savedSelection } from '../../core/selection.ts';
+import { type Selection, savedSelection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
@@ -21,15 +22,12 @@ import { type Ends, openSource, type SourceAddress, withEnds } from '../../steps
 import { SourceLock } from '../../steps/sync-keys/lock.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
+import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 
-export interface SyncOptions extends SeededOptions, SourceAddress {
+export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
   /** Default: "stopped", by `signal`. */
   readonly until?: SyncKeys['until'];
-  /** A pattern as for SCAN. */
-  readonly match?: string | undefined;
-  /** Skip keys of other databases; otherwise the cluster must have these databases. */
-  readonly onlyDb0?: boolean;
   /** Copy function libraries; default true. */
   readonly functions?: boolean;
   /** Overwrite and delete the keys that the target has. */
@@ -56,6 +54,8 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
     const request = { ...options, target: masters.map(({ address }) => address), scope: new Scope(options) };
     const step = yield* channel<TribEvent, SyncKeys>((emit) =>
       withEnds(request, { ...accessOf(tools, options), emit }, async (ends) => {
+        const empty = emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source');
+        if (empty !== undefined) emit({ type: 'note', severity: 'warning', message: empty });
         const planned = await planStep(options, masters, ends);
         const start = await admit(planned, ends, new Checkpoint(options.stateDir, ends).found);
         if (start === 'continued' && planned.readsStream)
@@ -161,7 +161,7 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
       'unsafe',
       `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
       {
-        hint: 'To sync only database 0, add --only-db0. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
+        hint: 'To sync only database 0, add --only-db0; to sync another one into database 0, add --from-db N. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
       },
     );
   }

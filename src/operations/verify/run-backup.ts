@@ -21,7 +21,7 @@ export async function compareBackup(
   for (const file of files) {
     findings.strayKeys += file.strayKeys;
     for await (const { keys } of readKeysOf(file)) {
-      const saved = keys.filter((key) => scope.has(key));
+      const saved = keys.flatMap((key) => scope.fromSource(key) ?? []);
       const found = await reading.patiently(() => readKeys(target, saved));
       for (const [index, entry] of saved.entries()) {
         inFiles.add(entry);

@@ -1,5 +1,7 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
+
 import { pollFor } from '../../core/clock.ts';
+import type { Selection } from '../../core/selection.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
@@ -15,23 +17,22 @@ import {
   librariesOn,
   merged,
 } from '../../steps/sync-keys/functions.ts';
+import { Choice } from '../../transfer/backup/choice.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
 import { verifyFiles } from '../../transfer/backup/verify-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
+import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './run-backup.ts';
 import { Findings } from './run-findings.ts';
 import { compareLive } from './run-live.ts';
 import { Reading } from './run-reading.ts';
 
-export interface VerifyOptions extends SeededOptions {
+export interface VerifyOptions extends SeededOptions, Selection {
   /** Nodes of a cluster, a server or Sentinels; or the folder of a backup. */
   readonly source: readonly Address[] | { readonly dir: string };
   /** Name of the master, if the Sentinels watch several. */
   readonly fromMaster?: string | undefined;
-  /** A pattern as for SCAN. */
-  readonly match?: string | undefined;
-  readonly onlyDb0?: boolean;
   /** Accept a backup that lacks slots, or was made while slots moved. */
   readonly partial?: boolean;
   /** Compare function libraries; default true. */
@@ -51,12 +52,13 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
     const startMs = tools.clock.monotonicMs();
     const { source, fromMaster, seeds } = options;
     tools.pace.start({ ...defaultMoveOptions, maxLoadPercent: options.maxLoadPercent });
+    const scope = new Scope(options);
     const findings = new Findings(options.ttlToleranceMs ?? 0);
     try {
       yield* channel<TribEvent, void>((emit) => {
         const access = { ...accessOf(tools, options), pace: tools.pace, emit };
         if ('dir' in source) return withBackup(source.dir, options, findings, access);
-        const request = { source, fromMaster, target: seeds, scope: new Scope(options) };
+        const request = { source, fromMaster, target: seeds, scope };
         return withEnds(request, access, (ends) => withSource(ends, options, findings, access));
       });
     } catch (error) {
@@ -68,11 +70,17 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
       return;
     }
     const { result } = findings;
-    if (result.keys === 0 && options.match !== undefined)
+    const { match, exclude } = options;
+    const patterns = [match ?? []].flat();
+    const reason =
+      [exclude ?? []].flat().length === 0
+        ? `No key matches ${patterns.join(' or ')}`
+        : `There are no ${scope.describe()}`;
+    if (result.keys === 0 && (patterns.length > 0 || scope.hasPatterns))
       yield {
         type: 'note',
         severity: 'warning',
-        message: `No key matches ${options.match}, so none was compared.`,
+        message: `${reason}, so none was compared.`,
       };
     yield { type: 'verified', ...result };
     yield finishedWithoutMoves('verify', result.differenceCount === 0, tools.clock.monotonicMs() - startMs);
@@ -87,6 +95,7 @@ async function withSource(
 ): Promise<void> {
   const { maxLagMs = defaultMaxLagMs, functions = true } = options;
   const reading = new Reading([ends.target, ends.source], ends.scope, access);
+  warnOf([emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(), access);
   const [from, to] = [ends.source.clocks, ends.target.clocks];
   warnOf(
     [...clocksBetween(from, to), ...clockWarnings(from, 'the source'), ...clockWarnings(to, 'the target')],
@@ -113,9 +122,15 @@ async function withBackup(
 ): Promise<void> {
   const { partial = false } = options;
   const listing = await listFiles(dir, partial);
-  const ends = { target: await openDataSet(options.seeds, access), scope: new Scope(options) };
+  const choice = new Choice(options);
+  const ends = { target: await openDataSet(options.seeds, access), scope: choice.scope };
   try {
-    const files = await verifyFiles(listing, { partial, warn: (message) => warnOf([message], access) });
+    const files = await verifyFiles(listing, {
+      partial,
+      warn: (message) => warnOf([message], access),
+      check: (key, file) => void choice.take(key, file),
+    });
+    warnOf([choice.emptyDatabase ?? []].flat(), access);
     warnOf(clockWarnings(ends.target.clocks, 'the target'), access);
     const reading = new Reading([ends.target], ends.scope, access);
     if (options.functions !== false)

@@ -17,13 +17,21 @@ export interface ImportKeys {
   readonly copy: boolean;
   /** Number of keys in the imported databases when the plan was made. */
   readonly keys: number;
-  /** Databases to import, each into the same database of the cluster. Undefined: only database 0. */
-  readonly databases?: readonly number[];
+  /**
+   * Databases to import, each into the same database of the cluster. Undefined: only database 0. `from`: that one into
+   * database 0; it is no field of its own, so that earlier versions reject the plan.
+   */
+  readonly databases?: readonly number[] | { readonly from: number };
 }
 
-/** Databases that the step imports, ascending. */
+/** Databases of the source that the step imports, ascending. */
 export function databasesOfStep({ databases = [0] }: Pick<ImportKeys, 'databases'>): readonly number[] {
-  return databases;
+  return 'from' in databases ? [databases.from] : databases;
+}
+
+/** The database of the source that becomes database 0, if it is another. */
+export function fromDbOfStep({ databases = [] }: Pick<ImportKeys, 'databases'>): number | undefined {
+  return 'from' in databases ? databases.from : undefined;
 }
 
 export const importKeysKind: StepKind<ImportKeys> = {
@@ -33,10 +41,17 @@ export const importKeysKind: StepKind<ImportKeys> = {
     masters: nodes,
     copy: flag,
     keys: count,
-    databases: v.optional(v.array(count)),
+    databases: v.optional(
+      v.lazy((given) => (Array.isArray(given) ? v.array(count) : v.object({ from: count }))),
+    ),
   }),
   describe: ({ source, copy, keys, masters, databases }) => {
-    const place = databases === undefined ? '' : ` of databases ${databases.join(', ')}`;
+    const place =
+      databases === undefined
+        ? ''
+        : 'from' in databases
+          ? ` of database ${databases.from} into database 0`
+          : ` of databases ${databases.join(', ')}`;
     return `${copy ? 'copy' : 'move'} ${keys} keys${place} from ${formatAddress(source)} to ${masters.length} masters`;
   },
   needs: ({ masters }) => masters,

@@ -3,6 +3,12 @@
 import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import {
+  describeSelection,
+  normalSelection,
+  type Selection,
+  savedSelectionFields,
+} from '../../core/selection.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
@@ -27,8 +33,16 @@ export interface RestoreFiles {
   /** Masters with slots when the plan was made. */
   readonly masters: readonly NodeRef[];
   readonly files: readonly VerifiedFile[];
-  /** Restore each key to its original database; otherwise restore only database 0. */
-  readonly allDatabases?: boolean;
+  /**
+   * Restore each key to its original database; otherwise restore only database 0. With a `selection` it is
+   * "selection", so that earlier versions reject the plan and do not restore all keys.
+   */
+  readonly allDatabases?: boolean | 'selection';
+  readonly selection?: Selection | undefined;
+}
+
+export function selectionOfStep({ selection, allDatabases }: RestoreFiles): Selection {
+  return selection ?? { onlyDb0: allDatabases !== true };
 }
 
 /** Loads all functions into every master, since functions belong to no slot. */
@@ -44,11 +58,13 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   schema: (fields) => ({
     masters: fields.nodes,
     files: filesSchema(fields),
-    allDatabases: v.optional(fields.flag),
+    allDatabases: v.optional(v.union([fields.flag, v.literal('selection')], 'is not true or false')),
+    selection: v.optional(v.object({ ...savedSelectionFields(), onlyDb0: v.optional(fields.flag) })),
   }),
-  describe: ({ files, masters }) => {
+  describe: ({ files, masters, selection = {} }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
-    return `restore ${keys} keys of ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
+    const place = Object.keys(selection).length === 0 ? 'of' : 'from';
+    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],

@@ -66,7 +66,8 @@ export const syncKeysKind: StepKind<SyncKeys> = {
   }),
   describe: ({ source, masters, keys, until, match, exclude, fromDb }) => {
     const selection = normalSelection({ match, exclude, fromDb });
-    const what = match === undefined ? counted(keys, 'key') : `the ${describeSelection(selection)}`;
+    const what =
+      Object.keys(selection).length === 0 ? counted(keys, 'key') : `the ${describeSelection(selection)}`;
     const from = source.map(formatAddress).join(', ');
     return `sync ${what} from ${from} to ${counted(masters.length, 'master')}${endings[until]}`;
   },

@@ -1,5 +1,5 @@
 /**
- * Sends listed keys to the masters of their slots with MIGRATE, each to its original database. The source deletes a
+ * Sends listed keys to the masters of their slots with MIGRATE, each to its original database or to 0. The source deletes a
  * key only after its master has it. If the cluster already has a key, the values are compared, and a different one is
  * left alone. Slots may move meanwhile. Source: https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
  */
@@ -20,6 +20,7 @@ import {
 import type { StepContext } from '../../runtime/context.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
+import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
 import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../transfer/migrate/migrate.ts';
@@ -70,12 +71,20 @@ class SlotOpen extends TemporaryError {
   }
 }
 
+interface Migrating {
+  readonly copy: boolean;
+  readonly triesRoute: boolean;
+  /** The database of the source that becomes database 0. */
+  readonly fromDb?: number | undefined;
+}
+
 export class Migrator {
   readonly result: KeysMigrated = { written: 0, already: 0, left: [] };
   readonly #context: StepContext;
   readonly #router: KeyRouter;
   readonly #guard: SizeGuard;
   readonly #copy: boolean;
+  readonly #fromDb: number | undefined;
   readonly #sender: Sender;
   /** The reason for each key of `result.left`, by its name. */
   readonly #left = new Map<string, LeftKey['why']>();
@@ -90,13 +99,14 @@ export class Migrator {
   constructor(
     router: KeyRouter,
     guard: SizeGuard,
-    { copy, triesRoute }: { readonly copy: boolean; readonly triesRoute: boolean },
+    { copy, triesRoute, fromDb }: Migrating,
     context: StepContext,
   ) {
     this.#route = triesRoute ? undefined : Promise.resolve();
     this.#router = router;
     this.#guard = guard;
     this.#copy = copy;
+    this.#fromDb = fromDb;
     this.#context = context;
     this.#sender = new Sender(guard, context, minKeys);
   }
@@ -195,7 +205,10 @@ export class Migrator {
       throw new TemporaryError('the cluster has rejected the key with which trib tried the route');
     }
     const exists = ['EXISTS', ...keys];
-    const [arrived] = await this.#context.pool.at(target).in(database).pipeline([exists]);
+    const [arrived] = await this.#context.pool
+      .at(target)
+      .in(swapDatabase(database, this.#fromDb))
+      .pipeline([exists]);
     if (arrived instanceof ReplyError && isAccessDenied(arrived.message))
       throw refusal(target.address, exists, arrived);
     if (verdict === 'moved') this.#tried = keys[0];
@@ -224,7 +237,7 @@ export class Migrator {
     }
     const connection = await source.connect();
     if (!this.#copy) await source.demand(['WATCH', ...keys]);
-    const ends = { source, target: this.#context.pool.at(target).in(database) };
+    const ends = { source, target: this.#context.pool.at(target).in(swapDatabase(database, this.#fromDb)) };
     const own = [...commandsOfReading, 'WATCH', 'UNWATCH', this.#deletion];
     for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
     const { equal, differing, missing } = await compareCopies(ends, keys, this.#context.clock);
@@ -298,7 +311,13 @@ export class Migrator {
     await pace?.pass(keys.length, signal);
     const announced = this.#router.announced(target) ?? (await addressForPeers(client));
     const credentials = client.acceptedCredentials;
-    const way = { target: announced, credentials, database, copy, replace };
+    const way = {
+      target: announced,
+      credentials,
+      database: swapDatabase(database, this.#fromDb),
+      copy,
+      replace,
+    };
     // MIGRATE skips keys that have gone since they were listed, and does not say which.
     const prior = keys.map((key) => ['EXISTS', key]);
     pace?.throttle.noteOwn(source, ['EXISTS']);

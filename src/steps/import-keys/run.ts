@@ -5,7 +5,7 @@
  */
 
 import { TribError } from '../../core/errors.ts';
-import { databasesOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
+import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
@@ -18,7 +18,7 @@ import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
 import { isInDoubt } from './route.ts';
-import { inspectSource, poolOfSource } from './source.ts';
+import { inspectSource, poolOfSource, refuseReplica } from './source.ts';
 
 /**
  * Concurrent MIGRATE commands. Clients of the source wait for all queued ones, whatever the target, so use just
@@ -38,6 +38,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     const databases = await inspect();
     const keys = sumOf(databases);
     if (keys === 0) return 'already';
+    await refuseReplica(sources, source);
     const router = await openRouter(context.pool, step.masters);
     const triesRoute = await isInDoubt({
       source,
@@ -52,7 +53,12 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
       context,
       judge === undefined ? undefined : context.pool.at(judge),
     );
-    const migrator = new Migrator(router, guard, { copy: step.copy, triesRoute }, context);
+    const migrator = new Migrator(
+      router,
+      guard,
+      { copy: step.copy, triesRoute, fromDb: fromDbOfStep(step) },
+      context,
+    );
     const queue = new KeyQueue();
     const progress = (): void =>
       context.emit({

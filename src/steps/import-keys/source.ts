@@ -53,6 +53,21 @@ export async function inspectSource(pool: ClientPool, source: Peer): Promise<Dat
   return infoDatabases(info);
 }
 
+/** A read-only replica refuses MIGRATE, even with COPY. Throws a TribError ("usage"). */
+export async function refuseReplica(pool: ClientPool, source: Peer): Promise<void> {
+  const info = await askSourceInfo(pool, source);
+  if (info.get('role') !== 'slave' || info.get('slave_read_only') === '0') return;
+  const master = formatAddress({
+    host: info.get('master_host') ?? '',
+    port: Number(info.get('master_port')),
+  });
+  throw new TribError(
+    'usage',
+    `The source ${formatAddress(source.address)} is a read-only replica, which cannot send keys with MIGRATE.`,
+    { hint: `Import from its master with --from ${master}, or copy the keys with trib sync --once.` },
+  );
+}
+
 export async function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
   return parseInfo(
     String(await pool.at(source).demand(['INFO'], { repeatable: true }).catch(withPasswordHint)),

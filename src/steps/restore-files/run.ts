@@ -5,7 +5,7 @@
 
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import type { RestoreFiles, VerifiedFile } from '../../plan/steps/restore-files.ts';
+import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
@@ -15,7 +15,7 @@ import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.t
 import { describedFile } from '../../transfer/backup/list-files.ts';
 import { readKeysOf, refuseChanged } from '../../transfer/backup/verify.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { nameOfKey } from '../../transfer/live/scope.ts';
+import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
 import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
@@ -28,10 +28,9 @@ const progressEveryMs = 100;
  * Throws Interrupted, or a TribError at the end: "unsafe" if keys exist with other values, "failed" if the cluster has
  * only rejected values.
  */
-export async function restoreFiles(
-  { files: planned, masters, allDatabases = false }: RestoreFiles,
-  context: StepContext,
-): Promise<'done' | 'already'> {
+export async function restoreFiles(step: RestoreFiles, context: StepContext): Promise<'done' | 'already'> {
+  const { files: planned, masters } = step;
+  const scope = new Scope(selectionOfStep(step));
   for (const file of planned) await refuseChanged(file);
   const files = await Promise.all(planned.map(withSlots));
   const router = await openRouter(context.pool, masters);
@@ -53,11 +52,7 @@ export async function restoreFiles(
     const owner = router.of(keySlot(key));
     return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
   };
-  const restoring = new Restoring(
-    { files, allDatabases, payloadVersion, nowMs, hasExpired },
-    writer,
-    context,
-  );
+  const restoring = new Restoring({ files, scope, payloadVersion, nowMs, hasExpired }, writer, context);
   const { written, already, expired, strayKeys, differing } = await restoring.run();
   await untilReplicated(context);
   // The files of a plan may contain the same key.
@@ -86,7 +81,7 @@ async function withSlots(file: VerifiedFile): Promise<VerifiedFile> {
 
 interface Request {
   readonly files: readonly VerifiedFile[];
-  readonly allDatabases: boolean;
+  readonly scope: Scope;
   /** The newest payload version that every master accepts. */
   readonly payloadVersion: number;
   /** Unix ms on the master whose clock is furthest behind. */
@@ -142,12 +137,12 @@ class Restoring {
   async #readFile(file: VerifiedFile): Promise<void> {
     const { clock, pace, signal } = this.#context;
     for await (const { keys, strayKeys } of readKeysOf(file)) {
-      await pace?.pass(keys.length, signal);
+      const chosen = keys.flatMap((key) => this.#request.scope.fromSource(key) ?? []);
+      await pace?.pass(chosen.length, signal);
       const nowMs = this.#request.nowMs();
       if (this.#ends) return;
       this.#strayKeys += strayKeys;
-      for (const key of keys) {
-        if (key.db !== 0 && !this.#request.allDatabases) continue;
+      for (const key of chosen) {
         this.#read++;
         const entry = entryFor(this.#request.payloadVersion, key, nowMs);
         if (entry.object === undefined || this.#request.hasExpired(entry)) this.#expired++;

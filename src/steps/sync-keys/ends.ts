@@ -5,7 +5,9 @@ import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { Access } from '../../runtime/context.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
 import { DataSet } from '../../transfer/live/data-set.ts';
+import { noSuchDatabase } from '../../transfer/live/from-db.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import { poolOfSource } from '../import-keys/source.ts';
@@ -24,9 +26,13 @@ export interface SourceAddress {
 }
 
 /** The caller closes it. Throws a TribError. */
-export function openSource({ source, fromMaster }: SourceAddress, access: Access): Promise<DataSet> {
+export function openSource(
+  { source, fromMaster }: SourceAddress,
+  access: Access,
+  fromDb = 0,
+): Promise<DataSet> {
   const pool = poolOfSource(access.pool, access);
-  return openDataSet(source, access, pool, fromMaster).catch((cause: unknown) => {
+  return openDataSet(source, access, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
     // The hints of a connection name the flags of the target.
     const hint = cause.hint
@@ -48,8 +54,9 @@ export async function openDataSet(
   access: Access,
   pool: ClientPool = access.pool,
   masterName?: string,
+  fromDb = 0,
 ): Promise<DataSet> {
-  const data = await DataSet.open(pool, seeds, masterName);
+  const data = await DataSet.open(pool, seeds, masterName, fromDb);
   try {
     // Waiting cures a failover, but not a missing route.
     const look = (): Promise<unknown> =>
@@ -63,17 +70,18 @@ export async function openDataSet(
   }
 }
 
-/** Throws a TribError ("unsafe") if both ends are the same. */
+/** Throws a TribError ("unsafe") if both ends are the same, "usage" if the source lacks the chosen database. */
 export async function withEnds<T>(
   request: SourceAddress & { readonly target: readonly Address[]; readonly scope: Scope },
   access: Access,
   use: (ends: Ends) => Promise<T>,
 ): Promise<T> {
-  const source = await openSource(request, access);
+  const source = await openSource(request, access, request.scope.selection.fromDb);
   let target: DataSet | undefined;
   try {
     target = await openDataSet(request.target, access);
     refuseSame(source, target);
+    await refuseLackingDatabase(source, access);
     return await use({ source, target, scope: request.scope });
   } finally {
     source.close();
@@ -92,4 +100,14 @@ function refuseSame(source: DataSet, target: DataSet): void {
       hint: 'Name another cluster or server in --from.',
     },
   );
+}
+
+async function refuseLackingDatabase(source: DataSet, access: Access): Promise<void> {
+  const { fromDb, pool, shards } = source;
+  if (fromDb === 0 || source.databases.includes(0)) return;
+  const lacking = await patiently(access, shards[0]?.address as Address, async (isRepeated) => {
+    const [shard] = isRepeated ? await source.look() : shards;
+    return shard && (await lackingDatabases(pool.at(shard), [fromDb])).length > 0 ? shard : undefined;
+  });
+  if (lacking !== undefined) throw noSuchDatabase(formatAddress(lacking.address), fromDb);
 }

@@ -16,6 +16,7 @@ import { type Effect, effectOf, type KeyPositions, keyPositionsIn } from './effe
 
 /** A command of the stream, at the position of its end. */
 export interface Write extends Position {
+  /** As the DataSet numbers it. */
   readonly db: number;
   readonly args: readonly string[];
 }
@@ -110,10 +111,16 @@ export class Feed {
       onCommand: (args, offset) => {
         const effect = effectOf(args, positions);
         const db = effect.kind === 'select' ? effect.db : this.position.db;
-        this.#onWrite({ id, offset, db, args }, effect);
+        this.#onWrite({ id, offset, db: this.#source.swap(db), args }, this.#swapped(effect));
         this.position = { id, offset, db };
       },
     }).finally(() => client.close());
+  }
+
+  #swapped(effect: Effect): Effect {
+    if (effect.kind === 'select') return { ...effect, db: this.#source.swap(effect.db) };
+    if (effect.kind !== 'keys' || effect.otherDb === undefined) return effect;
+    return { ...effect, otherDb: this.#source.swap(effect.otherDb) };
   }
 
   /** Asks only nodes that can continue: any other would fork for a full synchronization. */

@@ -7,7 +7,7 @@ import { pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoKeyCount } from '../../protocol/text/info.ts';
+import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import {
   closedSlots,
@@ -36,6 +36,11 @@ export class Feeds {
   readonly #listener: FeedListener;
   readonly #followsLosses: boolean;
   #feeds: Feed[];
+  /** The keys of other databases must not hide that the chosen one was lost. */
+  readonly #keysOn = ({ info }: Shard): number =>
+    this.#source.fromDb === 0
+      ? infoKeyCount(info)
+      : (infoDatabases(info).find(({ database }) => database === 0)?.keys ?? 0);
 
   /** `followsLosses`: also follow a master that has lost most of its keys. */
   constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener, followsLosses: boolean) {
@@ -108,15 +113,15 @@ export class Feeds {
     );
     const ended = this.#feeds.filter((feed) => ![...kept.values()].includes(feed));
     for (const feed of ended)
-      if (feed.shard === undefined && !this.#followsLosses) refuseEmptied(feed.state, shards);
+      if (feed.shard === undefined && !this.#followsLosses) refuseEmptied(feed.state, shards, this.#keysOn);
     if (ended.length > 0 || kept.size < shards.length) {
       const slots = slotsInDoubt([...kept].map(([shard, { state }]) => [shard, state.slots]));
       this.#listener.onGap(slots, this.#feeds.length === 0 ? undefined : reasonOf(ended));
     }
     for (const feed of ended) feed.close();
     const pairs = shards.map((shard) => {
-      const { position, info } = shard;
-      const present = { slots: closedSlots(shard), keys: infoKeyCount(info) };
+      const { position } = shard;
+      const present = { slots: closedSlots(shard), keys: this.#keysOn(shard) };
       const first = { ...present, copied: { ...position, db: UNKNOWN_DB }, read: position };
       const feed = kept.get(shard) ?? new Feed(this.#source, first, this.#listener.onWrite);
       feed.state = { ...feed.state, ...present, read: { ...feed.state.read, id: position.id } };
@@ -140,10 +145,14 @@ function reasonOf(ended: readonly Feed[]): string {
 }
 
 /** After a master has restarted without its data, the target may have the only copy. */
-function refuseEmptied({ slots, keys }: FeedState, shards: readonly Shard[]): void {
+function refuseEmptied(
+  { slots, keys }: FeedState,
+  shards: readonly Shard[],
+  keysOn: (shard: Shard) => number,
+): void {
   const overlaps = (a: SlotRange): boolean => slots.some((b) => a.first <= b.last && b.first <= a.last);
   const heirs = shards.filter((shard) => shard.slots.some(overlaps));
-  const left = heirs.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
+  const left = heirs.reduce((sum, shard) => sum + keysOn(shard), 0);
   if (heirs.length === 0 || left * 2 >= keys) return;
   const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError(

@@ -168,7 +168,8 @@ class Sync {
     const { syncedMs, deleted, changes, obstacles, ends } = this.#syncer;
     const { scope, source } = ends;
     const lagMs = Number.isFinite(syncedMs) ? Math.round(this.#context.clock.monotonicMs() - syncedMs) : null;
-    const isFirstCopy = this.#phase === 'copying' && !this.#isContinued && this.#step.match === undefined;
+    const isFirstCopy =
+      this.#phase === 'copying' && !this.#isContinued && !this.#syncer.ends.scope.hasPatterns;
     this.#context.emit({
       type: 'sync-progress',
       phase: lagMs === null ? 'copying' : this.#phase,

@@ -13,7 +13,7 @@ import { type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import { parseInfo } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -45,7 +45,7 @@ export async function copySnapshots(wanted: SlotSet, parts: Snapshotting): Promi
   if (wanted.size === 0 || typeof context.pace?.limits.keysPerSecond === 'number') return left;
   await copier.finish();
   parts.large.distrust();
-  const waiting = (await source.look()).filter(({ info }) => infoKeyCount(info) >= minKeys);
+  const waiting = (await source.look()).filter((shard) => parts.scope.countIn([shard]) >= minKeys);
   const work = async (): Promise<void> => {
     for (let shard = waiting.pop(); shard !== undefined; shard = waiting.pop()) {
       const slots = SlotSet.fromRanges(closedSlots(shard));
@@ -66,8 +66,9 @@ async function copyShard(shard: Shard, node: Peer, slots: SlotSet, parts: Snapsh
     if (keys === undefined) return false;
     const entries: RdbKey[] = [];
     const fromMaster: KeyName[] = [];
-    for (const key of keys) {
-      if (!scope.has(key) || !slots.has(keySlot(key.key))) continue;
+    for (const found of keys) {
+      const key = scope.fromSource(found);
+      if (key === undefined || !slots.has(keySlot(key.key))) continue;
       // Masters do not replicate all of a consumer group: some delivery counts and read counters differ.
       (isReplica && streamTypes.has(key.object.type) ? fromMaster : entries).push(key);
     }

@@ -158,7 +158,7 @@ export class Holdable {
       if ((await lackingDatabases(this.#pool.at(node), [db])).length === 0) continue;
       return {
         reason: `${name} does not have database ${db}`,
-        hint: 'To restore only database 0, add --only-db0. Otherwise restore to a Valkey 9 cluster with enough databases (cluster-databases).',
+        hint: 'To restore only database 0, add --only-db0; to restore another one into database 0, add --from-db N. Otherwise restore to a Valkey 9 cluster with enough databases (cluster-databases).',
       };
     }
     return undefined;

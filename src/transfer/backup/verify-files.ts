@@ -12,7 +12,7 @@ export interface Verifying {
   readonly warn: (message: string) => void;
   readonly onBytes?: (file: string, bytes: number) => void;
   /** Gets each key of a file's slots. The verification waits for the promise that it may return. */
-  readonly check?: (key: RdbKey) => Promise<void> | undefined;
+  readonly check?: (key: RdbKey, file: string) => Promise<void> | undefined;
   readonly onFile?: (file: FoundFile) => void;
 }
 
@@ -30,7 +30,7 @@ export async function verifyFiles(
       (bytes) => onBytes?.(listed.file, bytes),
       (key) => {
         set.addKey(listed, key);
-        return check?.(key);
+        return check?.(key, listed.file);
       },
     );
     const { found, origin, bySlot } = verified;

@@ -15,13 +15,14 @@ import { delay } from '../../core/clock.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
-import { infoDatabases, parseInfo } from '../../protocol/text/info.ts';
+import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
 import type { ClockOffset } from '../clock-warnings.ts';
 import { aheadOf, clockOf } from '../server-clock.ts';
 import { groupByPlace, type KeyName } from '../write/entries.ts';
 import { finderFor } from './find-shards.ts';
+import { swapDatabase, swapInInfo } from './from-db.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
 import { type Finder, type Layout, type Position, positionIn, type Shard } from './shard.ts';
 
@@ -60,6 +61,8 @@ export class DataSet {
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<readonly Shard[]> | undefined;
   looks = 0;
+  /** This database and database 0 swap their numbers: in the names of keys, in `databases` and in the INFO of shards. */
+  readonly fromDb: number;
   /** The clock of each master at the last look. */
   clocks: readonly ClockOffset[] = [];
   /** Called before the replies of a master are used. May throw. */
@@ -69,13 +72,19 @@ export class DataSet {
   beforeBatch: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () =>
     undefined;
 
-  private constructor(pool: ClientPool, find: Finder) {
+  private constructor(pool: ClientPool, find: Finder, fromDb: number) {
+    this.fromDb = fromDb;
     this.pool = pool;
     this.#find = find;
   }
 
   /** Opens its own connections, with the settings of `like`. Call `look` next. Throws a TribError. */
-  static async open(like: ClientPool, seeds: readonly Address[], masterName?: string): Promise<DataSet> {
+  static async open(
+    like: ClientPool,
+    seeds: readonly Address[],
+    masterName?: string,
+    fromDb = 0,
+  ): Promise<DataSet> {
     // Reading every key would otherwise erase what a cache knows about their use.
     const pool = new ClientPool(
       { ...like.options, patienceMs: 0, noTouch: true },
@@ -83,7 +92,7 @@ export class DataSet {
       like.directory,
     );
     try {
-      return new DataSet(pool, await finderFor(pool, seeds, masterName));
+      return new DataSet(pool, await finderFor(pool, seeds, masterName), fromDb);
     } catch (error) {
       pool.close();
       throw error;
@@ -103,6 +112,18 @@ export class DataSet {
     return [
       ...new Set(this.shards.flatMap(({ info }) => infoDatabases(info).map(({ database }) => database))),
     ];
+  }
+
+  /** The keys of each master at the last look, by the numbers that the servers use. For messages. */
+  get realDatabases(): DatabaseKeys[] {
+    return this.shards
+      .flatMap(({ info }) => infoDatabases(info))
+      .map(({ database, keys }) => ({ database: this.swap(database), keys }));
+  }
+
+  /** Turns the number of a database here into that on the servers, and back. */
+  swap(db: number): number {
+    return swapDatabase(db, this.fromDb);
   }
 
   /** The time by which the servers let keys expire; 0 if they do not report it. */
@@ -160,7 +181,9 @@ export class DataSet {
 
   async #look(): Promise<readonly Shard[]> {
     const startMs = this.pool.clock.nowMs();
-    this.#layout = await this.#find(this.#layout);
+    const found = await this.#find(this.#layout);
+    const swapped = (shard: Shard): Shard => ({ ...shard, info: swapInInfo(shard.info, this.fromDb) });
+    this.#layout = this.fromDb === 0 ? found : { ...found, shards: found.shards.map(swapped) };
     this.looks++;
     const { shards, lines, nodes } = this.#layout;
     const importers = new Map(shards.flatMap(({ id, importing }) => importing.map((slot) => [slot, id])));
@@ -213,7 +236,7 @@ export class DataSet {
     const { address } = client;
     await this.beforeBatch(client, namesIn(requests));
     const all = await client
-      .in(requests[0]?.db ?? 0)
+      .in(this.swap(requests[0]?.db ?? 0))
       .pipeline(encode(requests))
       .catch((error: unknown) => {
         if (error instanceof NoSuchDatabase) return client.pipeline([replication]);

@@ -95,7 +95,7 @@ export class KeyLister {
       scanCount,
       ...(match === undefined ? [] : ['MATCH', match]),
     ];
-    const client = this.#data.pool.at(shard).in(db);
+    const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     await this.#data.beforeBatch(client, ['SCAN']);
     const [reply, info] = await client.pipeline([command, ['INFO', 'replication']]);
     if (reply instanceof ReplyError && !isRefusedForNow(reply.message))

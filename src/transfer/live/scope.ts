@@ -1,4 +1,5 @@
 /** Defines which keys a sync or a comparison covers. Pure. */
+
 import { escapeBytes } from '../../core/escape.ts';
 import {
   describeSelection,
@@ -9,6 +10,7 @@ import {
 import { globMatches } from '../../protocol/text/glob.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
 import type { KeyName } from '../write/entries.ts';
+import { swapDatabase } from './from-db.ts';
 import type { Shard } from './shard.ts';
 
 export type { Selection };
@@ -60,6 +62,13 @@ export class Scope {
 
   has({ db, key }: KeyName): boolean {
     return this.hasDatabase(db) && this.hasKey(key);
+  }
+
+  /** For a key of a snapshot or a file: the key with its database on the target; undefined if it is left out. */
+  fromSource<Name extends KeyName>(name: Name): Name | undefined {
+    const db = swapDatabase(name.db, this.selection.fromDb);
+    if (!this.hasDatabase(db) || !this.hasKey(name.key)) return undefined;
+    return db === name.db ? name : { ...name, db };
   }
 
   /** Includes keys that do not match, and keys that have expired but are not deleted yet. */
