@@ -7,42 +7,11 @@ import type { TestCluster, TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { type RunningProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { type Engines, fromCluster, handOver, infoOf, moveSlots } from './scene.ts';
+import { crash, pick, quickFailovers, untilHealthy } from './faults.ts';
+import { type Engines, fromCluster, handOver, moveSlots } from './scene.ts';
 import { Writers } from './writers.ts';
 
 const faultsPerSeed = 4;
-
-function pick<T>(items: readonly T[], random: Random): T {
-  return items[random.below(items.length)] as T;
-}
-
-/** Unlike `ready`, does not wait for replicas to have the very last write. */
-async function untilHealthy(cluster: TestCluster): Promise<void> {
-  await until(
-    async () => {
-      await cluster.refresh();
-      const running = cluster.nodes.filter(({ isRunning }) => isRunning);
-      const isMaster = ({ id }: { id: string }): boolean =>
-        cluster.masters.some((master) => master.id === id);
-      return running.every(
-        ({ report, role }) =>
-          report?.owners.every(isMaster) && !report.problem && (role === 'master' || report.linkUp),
-      );
-    },
-    'a healthy cluster',
-    90_000,
-  );
-}
-
-async function crash(cluster: TestCluster, master: TestNode): Promise<void> {
-  await master.kill();
-  await untilHealthy(cluster);
-  await master.restart();
-  await until(
-    async () => (await infoOf(master, 'role').catch(() => '')) === 'slave',
-    'the old master to follow',
-  );
-}
 
 type Fault = (cluster: TestCluster, master: TestNode, random: Random, writers: Writers) => Promise<unknown>;
 
@@ -102,12 +71,7 @@ export interface Outcome {
 
 export async function searchSync(seed: number, engines: Engines): Promise<Outcome> {
   const random = seededRandom(seed);
-  const config = {
-    'repl-backlog-size': pick(['16kb', '10mb'], random),
-    'cluster-node-timeout': '1000',
-    'cluster-replica-validity-factor': '0',
-    'cluster-allow-replica-migration': 'no',
-  };
+  const config = { 'repl-backlog-size': pick(['16kb', '10mb'], random), ...quickFailovers };
   await using scene = await fromCluster(
     engines,
     { replicas: 1, config },

@@ -34,6 +34,7 @@ export interface Standalone {
 export async function startStandalone(
   engine: TestEngine,
   directives: readonly string[] = [],
+  wantedPort?: number,
 ): Promise<Standalone> {
   const dir = mkdtempSync(join(tmpdir(), 'trib-standalone-'));
   const argv = ['--dir', dir, '--save', '', ...allowDebug(engine), ...directives];
@@ -53,7 +54,7 @@ export async function startStandalone(
   };
   try {
     // freePorts also finds a free bus port, for cluster mode.
-    const [port = 0] = await freePorts(1, systemRandom);
+    const [port = 0] = wantedPort === undefined ? await freePorts(1, systemRandom) : [wantedPort];
     if (engine === 'bundled') {
       node = await startNode({
         argv: [...argv, '--port', String(port)],

@@ -1,0 +1,150 @@
+/** One side of a migration, a cluster or a single server, and the faults that can hit it. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Random } from '../../../src/core/random.ts';
+import type { TestCluster, TestNode } from '../../../src/testing/index.ts';
+import type { TestEngine } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { contentsOf } from '../contents.ts';
+import { crash, pick, quickFailovers, untilHealthy } from '../faults.ts';
+import { clusterOn, handOver, moveSlots } from '../scene.ts';
+
+/** The text of each key. */
+export type Contents = ReadonlyMap<string, string>;
+
+export interface Fault {
+  readonly name: string;
+  /** What the fault itself can take from the data. */
+  readonly harms: 'nothing' | 'expiries' | 'last writes' | 'keys';
+  /** Ends when the side is healthy again. */
+  cause(random: Random): Promise<unknown>;
+}
+
+export interface Side extends AsyncDisposable {
+  readonly name: string;
+  readonly shape: string;
+  readonly isCluster: boolean;
+  readonly nodes: readonly { readonly host: string; readonly port: number }[];
+  /** Those that are possible now. */
+  faults(): Promise<Fault[]>;
+}
+
+export async function keysOf({ nodes }: Side): Promise<Contents> {
+  const all = [...(await contentsOf(nodes))];
+  return new Map(all.flatMap(([name, text]) => (name.startsWith('0 ') ? [[name.slice(2), text]] : [])));
+}
+
+function restarts(what: string, restart: (data: boolean, random: Random) => Promise<unknown>): Fault[] {
+  return [
+    { name: `restart of ${what}`, harms: 'last writes', cause: (random) => restart(true, random) },
+    { name: `empty restart of ${what}`, harms: 'keys', cause: (random) => restart(false, random) },
+  ];
+}
+
+export async function serverSide(name: string, engine: TestEngine): Promise<Side> {
+  const dir = mkdtempSync(join(tmpdir(), 'trib-side-'));
+  const directives = ['--dir', dir, '--repl-diskless-sync-delay', '0'];
+  let server = await startStandalone(engine, directives);
+  const { port } = server;
+  return {
+    name,
+    shape: 'a single server',
+    isCluster: false,
+    nodes: [{ host: '127.0.0.1', port }],
+    faults: async () =>
+      restarts('the server', async (data) => {
+        if (data) await server.client.text('SAVE');
+        await server.stop();
+        if (!data) rmSync(join(dir, 'dump.rdb'), { force: true });
+        server = await startStandalone(engine, directives, port);
+      }),
+    async [Symbol.asyncDispose]() {
+      await server.stop();
+      rmSync(dir, { recursive: true, force: true });
+    },
+  };
+}
+
+/** `keys` are those whose slots a reshard with MIGRATE may move. */
+export async function clusterSide(
+  name: string,
+  engine: TestEngine,
+  hasReplicas: boolean,
+  keys: readonly string[],
+): Promise<Side> {
+  // Two masters cannot vote for a replica.
+  const shape = hasReplicas ? { masters: 3, replicas: 1 } : { masters: 2 };
+  const config = hasReplicas ? quickFailovers : { 'cluster-node-timeout': '3000' };
+  const cluster = await clusterOn(engine, { ...shape, config });
+  const restart = async (nodes: readonly TestNode[], data: boolean): Promise<void> => {
+    if (data && engine !== 'bundled') for (const node of nodes) await saveOn(node);
+    await Promise.all(nodes.map((node) => node.kill()));
+    for (const node of nodes) await node.restart({ data });
+  };
+  const faults = async (): Promise<Fault[]> => [
+    ...restarts('a master', (data, random) => restart([pick(cluster.masters, random)], data)),
+    ...restarts('all nodes', (data) => restart(cluster.nodes, data)),
+    ...(hasReplicas ? [...failovers(cluster), ...failovers(cluster)] : []),
+    ...((await isLocked(cluster)) ? [] : [...reshards(cluster, keys), ...reshards(cluster, keys)]),
+  ];
+  return {
+    name,
+    shape: hasReplicas ? '3 masters with replicas' : '2 masters',
+    isCluster: true,
+    nodes: cluster.addresses,
+    faults: async () =>
+      (await faults()).map((fault) => ({
+        ...fault,
+        cause: (random) => fault.cause(random).then(() => untilHealthy(cluster)),
+      })),
+    [Symbol.asyncDispose]: () => cluster.stop(),
+  };
+}
+
+async function saveOn(node: TestNode): Promise<void> {
+  await until(() => node.call('SAVE').then(Boolean, () => false), 'a save');
+}
+
+/** A locked node refuses MIGRATE and RESTORE. */
+async function isLocked({ nodes }: TestCluster): Promise<boolean> {
+  const replies = await Promise.all(nodes.map((node) => node.call('CONFIG', 'GET', 'min-replicas-to-write')));
+  return replies.some((reply) => !String(reply).endsWith(',0'));
+}
+
+function failovers(cluster: TestCluster): Fault[] {
+  return [
+    {
+      name: 'failover',
+      harms: 'nothing',
+      cause: (random) => handOver(cluster, pick(cluster.masters, random)),
+    },
+    { name: 'crash', harms: 'last writes', cause: (random) => crash(cluster, pick(cluster.masters, random)) },
+  ];
+}
+
+function reshards(cluster: TestCluster, keys: readonly string[]): Fault[] {
+  const besides = (master: TestNode, random: Random): TestNode =>
+    pick(
+      cluster.masters.filter((other) => other !== master),
+      random,
+    );
+  const sizeOf = ({ slots }: TestNode): number =>
+    slots.reduce((sum, { first, last }) => sum + last - first, 0);
+  const migrate = async (random: Random): Promise<void> => {
+    for (let moves = 0; moves < 5; moves++) {
+      const key = pick(keys, random);
+      await cluster.moveSlot(key, besides(cluster.masterOf(key), random));
+    }
+  };
+  const atomic = (random: Random): Promise<void> => {
+    const [largest] = cluster.masters.sort((a, b) => sizeOf(b) - sizeOf(a)) as [TestNode];
+    return moveSlots(largest, besides(largest, random), 2000, 'auto');
+  };
+  return [
+    { name: 'reshard with MIGRATE', harms: 'expiries', cause: migrate },
+    // Servers that lack atomic moves use MIGRATE.
+    { name: 'atomic reshard', harms: 'expiries', cause: atomic },
+  ];
+}
