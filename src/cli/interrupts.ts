@@ -1,7 +1,7 @@
 /**
  * Handles SIGINT, SIGTERM and SIGHUP while an operation runs. Before the first change they end the process at once.
  * After it, the first signal lets the operation finish the slots in progress, and a second SIGINT or SIGTERM ends the
- * process at once.
+ * process at once. A sync without a terminal ignores SIGHUP.
  */
 
 import { exitCodes } from '../core/errors.ts';
@@ -12,6 +12,15 @@ import type { TribEvent } from '../runtime/events.ts';
 const codes = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: 129 } as const;
 
 type SignalName = keyof typeof codes;
+
+let ignoresHangup = false;
+
+/** Lets the process go on after a logout, unless it writes to a terminal. Node.js undoes what `nohup` has set. */
+export function surviveHangup(): void {
+  if (process.stdout.isTTY || process.stderr.isTTY) return;
+  ignoresHangup = true;
+  process.on('SIGHUP', () => {});
+}
 
 export interface InterruptsOptions {
   /** Shows a message to the operator. */
@@ -64,6 +73,7 @@ export class Interrupts {
   }
 
   #signalled(name: SignalName): void {
+    if (name === 'SIGHUP' && ignoresHangup) return;
     if (!this.hasWorkBegun) process.exit(codes[name]);
     if (this.#exitCode === undefined) {
       this.#exitCode = codes[name];

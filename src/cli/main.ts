@@ -10,6 +10,7 @@ import type { Dialect } from './dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
+import { surviveHangup } from './interrupts.ts';
 import { exitAfterOutput, guardStreams } from './standard-streams.ts';
 
 /**
@@ -38,6 +39,7 @@ interface CommandClass {
 /** `root` is the folder of this package. Exits the process after all output is written. */
 export async function main(commands: Commands, root: string): Promise<void> {
   const words = process.argv.slice(2);
+  if (words[0] === 'sync') surviveHangup();
   guardStreams();
   reportCrashes(words);
   try {

@@ -314,7 +314,7 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     expect(await scene.differences()).toEqual([]);
   });
 
-  it('releases the source if one of its masters cannot be locked', async () => {
+  it('stops no write if one of the masters of the source cannot be locked', async () => {
     await using scene = await fromCluster(engines);
     const deny = (): Promise<unknown> =>
       scene.source.masterOf('a').call('ACL', 'SETUSER', 'default', '-config|set');
@@ -323,7 +323,7 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     const cutover = scene.sync({ until: 'cutover', pace }, async ({ type }) => {
       if (type === 'step-started') await deny().then(() => pace.change({ paused: false }));
     });
-    await expect(cutover).rejects.toThrow('still accepts writes');
+    await expect(cutover).rejects.toThrow('cannot lock the master');
     await scene.fill(20);
     await expect(scene.sync({ until: 'cutover' })).rejects.toThrow('may not run CONFIG SET');
   });

@@ -10,7 +10,7 @@ import { withTools } from '../../engine/with-tools.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { channel } from '../../runtime/channel.ts';
 import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
@@ -18,11 +18,13 @@ import { accessOf, type OperationOptions, type SeededOptions } from '../../runti
 import { surveySettled } from '../../runtime/settle.ts';
 import { admit, type Start } from '../../steps/sync-keys/admit.ts';
 import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
-import { type Ends, openSource, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
-import { SourceLock } from '../../steps/sync-keys/lock.ts';
+import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
+import { type Ends, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
+import { releaseNodes } from '../../steps/sync-keys/release.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
+import { patiently } from '../../transfer/live/patiently.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 
 export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
@@ -66,6 +68,13 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
           });
         for (const message of warningsOf(planned, ends, start))
           emit({ type: 'note', severity: 'warning', message });
+        if (planned.until === 'cutover' && start !== 'complete') {
+          const access = { ...accessOf(tools, options), emit };
+          const warnings = await planCutover(ends, (read) =>
+            patiently(access, planned.source[0] as Address, read),
+          );
+          for (const message of warnings) emit({ type: 'note', severity: 'warning', message });
+        }
         return planned;
       }),
     );
@@ -135,6 +144,15 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
     const { address, info } = shard;
     const name = formatAddress(address);
     const { major, minor } = versionOf(info);
+    // Redis 4.0 has introduced replication IDs.
+    const isTooOld = major < 4 && !info.has('master_replid');
+    if (isTooOld && until === 'caught-up') return false;
+    if (isTooOld)
+      throw new TribError(
+        'unsafe',
+        `trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
+        { hint },
+      );
     const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
     if (reason !== undefined && until === 'caught-up') return false;
     if (reason !== undefined)
@@ -170,7 +188,7 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
 function* warningsOf(step: SyncKeys, { source, target, scope }: Ends, start: Start): Generator<string> {
   if (start === 'complete') return;
   if (!step.readsStream)
-    yield 'The source denies PSYNC, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
+    yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
   const present = scope.countIn(target.shards);
   if (step.replaceTarget && start === 'new' && present > 0) {
     const { match, exclude } = scope.selection;
@@ -189,15 +207,11 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
   return withTools(options, async function* (tools) {
     const startMs = tools.clock.monotonicMs();
     yield* channel<TribEvent, void>(async (emit) => {
-      const source = await openSource(options, { ...accessOf(tools, options), emit });
-      const { released, failures } = await new SourceLock(source)
-        .release(false)
-        .finally(() => source.close());
-      if (failures.length === 0) return emit({ type: 'source-released', nodes: released });
-      const lines = failures.map(({ reason }) => reason);
+      const { nodes, failures } = await releaseNodes(options, { ...accessOf(tools, options), emit });
+      if (failures.length === 0) return emit({ type: 'source-released', nodes });
       throw new TribError(
         'failed',
-        ['These nodes of the source may still refuse writes:', ...lines].join('\n  '),
+        ['These nodes of the source may still refuse writes:', ...failures].join('\n  '),
         {
           hint: 'All others accept writes. Run the command again when these nodes allow it.',
         },

@@ -5,11 +5,15 @@
 import { within } from '../../core/clock.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
-import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
+import { idOfKey } from '../../transfer/live/scope.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
 import { countDifference } from './audit.ts';
-import { type NodeFailure, SourceLock } from './lock.ts';
+import { checkKeys, type Retry, refuseEarlyExpiry, refuseMasters, targetAheadMs } from './cutover-checks.ts';
+import { SourceLock } from './lock.ts';
 import type { Syncer } from './syncer.ts';
 
 /** The writes are paused when a round is this short, or when more rounds do not help. */
@@ -31,13 +35,17 @@ export async function cutOver(
   const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
   const endPause = async (): Promise<void> => {
     for (const { node, reason } of await lock.endPause())
-      if (source.shards.some(({ address }) => sameAddress(address, node)))
-        warn(
-          `Writes to ${formatAddress(node)} may wait for ${formatDuration(timeoutMs)} before they are refused. ${reason}`,
-        );
+      warn(
+        `Writes to ${formatAddress(node)} may wait for ${formatDuration(timeoutMs)} before they are refused. ${reason}`,
+      );
   };
   // The cutover of other keys may have locked it.
   const staysLocked = syncer.cutover === undefined && (await syncer.patiently(() => lock.holds()));
+  const retry: Retry = (read) => syncer.patiently(read);
+  const copiedSince = watchCopies(syncer);
+  const uncopied = await checkKeys(syncer.ends, retry);
+  refuseMasters(await retry(() => lock.prepare()));
+  syncer.stopWaitingForReplicas();
   for (let rounds = 0; rounds < maxRounds; rounds++) {
     await syncer.catchUp();
     if (clock.monotonicMs() - syncer.syncedMs < shortRoundMs) break;
@@ -62,6 +70,7 @@ export async function cutOver(
   const finish = async (): Promise<void> => {
     await syncer.catchUp();
     syncer.obstacles.refuse();
+    await retry(() => refuseEarlyExpiry(syncer.ends, [...copiedSince.values()]));
     const difference = (await countDifference(syncer)) ?? 0;
     const volatile = [...source.shards, ...target.shards].reduce(
       (sum, { info }) => sum + infoVolatileKeys(info),
@@ -69,13 +78,12 @@ export async function cutOver(
     );
     if (difference > volatile) await audit();
   };
-  let unlocked: NodeFailure[];
   try {
     syncer.isUrgent = true;
     await lock.pause(timeoutMs);
     await inTime(finish());
     if (!staysLocked) syncer.saveCutover('begun');
-    unlocked = await lock.lock();
+    const unlocked = await lock.lock();
     await inTime(syncer.catchUp());
     syncer.obstacles.refuse();
     if (!(await lock.holds()))
@@ -90,20 +98,37 @@ export async function cutOver(
   }
   const stoppedMs = Math.round(clock.monotonicMs() - startMs);
   syncer.saveCutover('done');
-  await endPause();
-  for (const { node, reason } of unlocked)
+  const [replicas] = await Promise.all([lock.unlockedReplicas(), endPause()]);
+  for (const { node, reason } of replicas)
     warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
+  if (uncopied !== undefined)
+    warn(`The source now also refuses writes to keys that have no copy: ${uncopied}.`);
   return stoppedMs;
+}
+
+/** Collects the keys that change from now on, if the clock of the target may let them expire too early. */
+function watchCopies(syncer: Syncer): Map<string, KeyName> {
+  const copied = new Map<string, KeyName>();
+  if (targetAheadMs(syncer.ends) > clockToleranceMs)
+    syncer.onCopied = (names) => {
+      for (const name of names) copied.set(idOfKey(name), name);
+    };
+  return copied;
 }
 
 /** Releases the source, and says so. */
 export async function giveUp(lock: SourceLock, syncer: Syncer): Promise<string> {
-  const { failures } = await lock.release(true);
+  const { failures, warnings } = await lock.release();
+  const andWarnings = (text: string): string => [text, ...warnings].join('\n');
   const heading = 'There was no cutover: keep your applications on the source.';
   if (failures.length > 0 && syncer.cutover === 'begun') {
     const names = failures.map(({ node }) => formatAddress(node)).join(', ');
-    return `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`;
+    return andWarnings(
+      `${heading} ${names} may still refuse writes: run the command with --release instead of --cutover.`,
+    );
   }
   syncer.saveCutover(undefined);
-  return `${heading} It accepts writes again${failures.length > 0 ? ' when its pause ends' : ''}.`;
+  return andWarnings(
+    `${heading} It accepts writes again${failures.length > 0 ? ' when its pause ends' : ''}.`,
+  );
 }

@@ -6,7 +6,7 @@
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { readStream } from '../../client/replication-link.ts';
-import { delay } from '../../core/clock.ts';
+import { delay, within } from '../../core/clock.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -22,6 +22,7 @@ export interface Write extends Position {
 }
 
 const replicaTimeoutMs = 500;
+const replicaConnectMs = 1000;
 /** A replica that was behind or unreachable is tried again after this time. */
 const avoidMs = 10_000;
 const longestPauseMs = 200;
@@ -41,6 +42,8 @@ export class Feed {
   node: Peer | undefined;
   /** The backlog no longer has the position. */
   isLost = false;
+  /** If false, its next link goes to the master. */
+  triesReplicas = true;
   /** Why the last link ended. */
   failure: unknown;
 
@@ -126,20 +129,21 @@ export class Feed {
   /** Asks only nodes that can continue: any other would fork for a full synchronization. */
   async #choose(shard: Shard): Promise<Peer | undefined> {
     for (const replica of this.#replicasOf(shard)) {
-      const reply = await this.#source.pool
-        .at(replica)
-        .call(['INFO', 'replication'], { timeoutMs: replicaTimeoutMs })
-        .catch(ifFailed(''));
+      const { pool } = this.#source;
+      const asking = pool.at(replica).call(['INFO', 'replication'], { timeoutMs: replicaTimeoutMs });
+      // Connecting to a host that is down takes much longer.
+      const reply = await within(pool.clock, replicaConnectMs, asking.catch(ifFailed('')));
       const info = parseInfo(String(reply));
       const { id, offset } = positionIn(info);
       const isInSync = info.get('master_link_status') === 'up' && id === shard.position.id;
-      if (isInSync && offset >= this.position.offset && this.#isInBacklog(info)) return replica;
+      if (isInSync && offset >= this.position.offset && this.isInBacklog(info)) return replica;
       this.#avoid(replica);
     }
-    return this.#isInBacklog(shard.info) ? shard : undefined;
+    return this.isInBacklog(shard.info) ? shard : undefined;
   }
 
-  #isInBacklog(info: InfoFields): boolean {
+  /** True if the node with this INFO can continue the stream. */
+  isInBacklog(info: InfoFields): boolean {
     const first = infoNumber(info, 'repl_backlog_first_byte_offset') ?? 0;
     return hasBacklog(info) && continues(info, this.position) && first <= this.position.offset + 1;
   }
@@ -154,6 +158,7 @@ export class Feed {
   }
 
   #replicasOf({ replicas }: Shard): Peer[] {
+    if (!this.triesReplicas) return [];
     const nowMs = this.#source.pool.clock.monotonicMs();
     return replicas.filter(
       (replica) => (this.#avoidedUntilMs.get(formatAddress(replica.address)) ?? nowMs) <= nowMs,

@@ -29,6 +29,8 @@ export interface FeedListener {
 
 /** A replica that is further behind its master is left for the master. */
 const maxBehindMs = 300;
+/** The same during a cutover. */
+const hurriedBehindMs = 30;
 const maxWaitMs = 2000;
 
 export class Feeds {
@@ -41,6 +43,8 @@ export class Feeds {
     this.#source.fromDb === 0
       ? infoKeyCount(info)
       : (infoDatabases(info).find(({ database }) => database === 0)?.keys ?? 0);
+  /** Set for a cutover: no feed waits for a replica, or tries another one. */
+  isHurried = false;
 
   /** `followsLosses`: also follow a master that has lost most of its keys. */
   constructor(source: DataSet, states: readonly FeedState[], listener: FeedListener, followsLosses: boolean) {
@@ -64,10 +68,13 @@ export class Feeds {
     }
     const startMs = pool.clock.monotonicMs();
     let behind = this.#assign();
+    for (const [feed] of behind) feed.triesReplicas = !this.isHurried;
     await pollFor(pool.clock, { timeoutMs: maxWaitMs, pauseMs: 1, longestPauseMs: 10 }, async () => {
-      const isLate = pool.clock.monotonicMs() - startMs > maxBehindMs;
+      const waitedMs = pool.clock.monotonicMs() - startMs;
+      const isLate = (feed: Feed, { info }: Shard): boolean =>
+        waitedMs > (this.isHurried && feed.isInBacklog(info) ? hurriedBehindMs : maxBehindMs);
       for (const [feed, shard] of behind)
-        feed.review(feed.shard ?? shard, isLate && !hasReached(feed, shard));
+        feed.review(feed.shard ?? shard, isLate(feed, shard) && !hasReached(feed, shard));
       behind = behind.filter(([feed, shard]) => !hasReached(feed, shard));
       return behind.length === 0 || behind.some(([feed]) => feed.isLost || !feed.shard) || undefined;
     });

@@ -1,26 +1,52 @@
-/** Stops and releases the writes of a source, on its replicas too, since they can become masters. */
+/**
+ * Stops and releases the writes of a source, on its replicas too, since they can become masters. Once it is prepared,
+ * it waits only a moment for a replica, because the applications wait too.
+ */
 
-import { ConnectionLost } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import { changesToLock, changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
+import { changesToLock } from '../../cluster/write-lock.ts';
 import { allEnded } from '../../core/all-ended.ts';
+import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
+import { probeRights } from '../../engine/preflight/probe-rights.ts';
+import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
+import {
+  configure,
+  failureOf,
+  letsScriptsWrite,
+  lockOptions,
+  type NodeFailure,
+  Release,
+  settingsOf,
+  unpause,
+} from './lock-node.ts';
 
-const options = { timeoutMs: 1000 };
 const tenYearsMs = 10 * 365 * 86_400_000;
-const unpause = ['CLIENT', 'UNPAUSE'];
+const lockCommands = ['config|get', 'config|set', 'client|pause', 'client|unpause'];
+/** How long `prepare` waits for a replica, beyond the time that the masters took. */
+const replicaConnectMs = 2000;
+/** How long a prepared lock waits for a replica, beyond a few of its round trips. */
+const replicaGraceMs = 250;
+const graceRoundTrips = 4;
 
-export interface NodeFailure {
-  readonly node: Address;
-  readonly reason: string;
+export interface Unlockable extends NodeFailure {
+  readonly isMaster: boolean;
+  /** It answers, but denies a command. */
+  readonly isDenied: boolean;
 }
 
 export class SourceLock {
   readonly #source: DataSet;
+  /** By address; undefined until it is prepared. */
+  #roundTripsMs: Map<string, number> | undefined;
+  /** Replicas that are no longer asked, by address. */
+  readonly #leftOut = new Map<string, NodeFailure>();
+  /** The addresses to which the lock was sent. */
+  readonly #changed = new Set<string>();
+  #lockingReplicas: Promise<NodeFailure[]> = Promise.resolve([]);
+  #isReleased = false;
 
   constructor(source: DataSet) {
     this.#source = source;
@@ -33,81 +59,155 @@ export class SourceLock {
     return all.every((settings) => changesToLock(settings).length === 0);
   }
 
+  /** Connects to every node, and returns those that cannot be locked. Changes nothing. Throws a TribError. */
+  async prepare(): Promise<Unlockable[]> {
+    const { pool } = this.#source;
+    await this.#source.look();
+    const roundTripsMs = new Map<string, number>();
+    const denied = new Set<string>();
+    const check = async (node: Peer): Promise<void> => {
+      const name = formatAddress(node.address);
+      const client = this.#clientAt(node);
+      await client.pipeline([['PING']]);
+      const probe = pool.separate(node);
+      const denials = await probeRights(probe, lockCommands, []).finally(() => probe.close());
+      const command = denials.find(({ why }) => why !== 'no reply')?.command;
+      if (command !== undefined) {
+        denied.add(name);
+        throw new TribError('auth', `The user may not run ${command.replace('|', ' ').toUpperCase()} there.`);
+      }
+      const startMs = pool.clock.monotonicMs();
+      await settingsOf(client);
+      roundTripsMs.set(name, pool.clock.monotonicMs() - startMs);
+    };
+    const startMs = pool.clock.monotonicMs();
+    const ofMasters = await this.#onMasters(check);
+    const isLost = ofMasters.find(({ error }) => error?.code === 'connect' || error?.code === 'timeout');
+    if (isLost !== undefined) throw isLost.error;
+    this.#leftOut.clear();
+    const limitMs = replicaConnectMs + Math.round(pool.clock.monotonicMs() - startMs);
+    const ofReplicas = await this.#onReplicas(this.#replicas, check, () => limitMs);
+    for (const failure of ofReplicas) this.#leftOut.set(formatAddress(failure.node), failure);
+    this.#roundTripsMs = roundTripsMs;
+    return [...ofMasters, ...ofReplicas].map((failure) => ({
+      ...failure,
+      isMaster: ofMasters.includes(failure),
+      isDenied: denied.has(formatAddress(failure.node)),
+    }));
+  }
+
   /** Lets writes wait. The servers end this by themselves, so a crash of trib does no harm. Throws a TribError. */
   async pause(forMs: number): Promise<void> {
     const command = ['CLIENT', 'PAUSE', forMs, 'WRITE'];
-    await allEnded(this.#source.shards.map((shard) => this.#clientAt(shard).demand(command, options)));
+    await allEnded(this.#source.shards.map((shard) => this.#clientAt(shard).demand(command, lockOptions)));
   }
 
+  /** Returns the masters that it could not lock. The replicas are locked meanwhile: see `unlockedReplicas`. */
   lock(): Promise<NodeFailure[]> {
-    return this.#onAll(async (client) => {
-      await configure(client, changesToLock(await settingsOf(client)));
-      const isMaster = this.#source.shards.some(({ address }) => sameAddress(address, client.address));
-      if (this.#letsScriptsWrite && isMaster)
-        await client.demand(['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'], options);
-    });
+    const change = async (node: Peer): Promise<void> => {
+      const client = this.#clientAt(node);
+      const changes = changesToLock(await settingsOf(client));
+      // A late replica must not be locked after the release.
+      if (this.#isReleased) return;
+      this.#changed.add(formatAddress(node.address));
+      await configure(client, changes);
+      if (this.#letsScriptsWrite && this.#isMaster(node))
+        await client.demand(['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'], lockOptions);
+    };
+    const leftOut = this.#replicas.flatMap(({ address }) => this.#leftOut.get(formatAddress(address)) ?? []);
+    this.#lockingReplicas = this.#onReplicas(this.#askedReplicas, change).then((more) => [
+      ...leftOut,
+      ...more,
+    ]);
+    return this.#onMasters(change);
   }
 
-  /** The writes that have waited are now refused. */
-  endPause(): Promise<NodeFailure[]> {
+  unlockedReplicas(): Promise<NodeFailure[]> {
+    return this.#lockingReplicas;
+  }
+
+  /** The writes that have waited are now refused. Returns the masters on which they still wait. */
+  async endPause(): Promise<NodeFailure[]> {
     // A paused replica no longer sends its stream, so this comes last.
     const command = this.#letsScriptsWrite ? ['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'] : unpause;
-    return this.#onAll((client) => client.demand(command, options));
+    const change = (node: Peer): Promise<unknown> => this.#clientAt(node).demand(command, lockOptions);
+    const [failures] = await Promise.all([
+      this.#onMasters(change),
+      this.#onReplicas(this.#askedReplicas, change),
+    ]);
+    return failures;
   }
 
-  /** Returns the number of nodes that were locked. `isPaused`: `pause` was called. */
-  async release(isPaused: boolean): Promise<{ readonly released: number; readonly failures: NodeFailure[] }> {
-    let released = 0;
-    const failures = await this.#onAll(async (client) => {
-      const settings = await settingsOf(client);
-      await configure(client, changesToRelease(settings));
-      if (isLocked(settings)) released++;
-      if (isPaused || this.#letsScriptsWrite) await client.demand(unpause, options);
-    });
-    return { released, failures };
+  /** Ends the pause and the lock. A prepared lock names only those replicas as failures that it may have locked. */
+  async release(): Promise<{ readonly failures: NodeFailure[]; readonly warnings: readonly string[] }> {
+    this.#isReleased = true;
+    const release = new Release(true);
+    const change = (node: Peer): Promise<void> => release.on(this.#clientAt(node));
+    const mayBeLocked = ({ node }: NodeFailure): boolean =>
+      this.#roundTripsMs === undefined || this.#changed.has(formatAddress(node));
+    const replicas = this.#replicas.filter(
+      (node) => this.#askedReplicas.includes(node) || this.#changed.has(formatAddress(node.address)),
+    );
+    const [ofMasters, ofReplicas] = await Promise.all([
+      this.#onMasters(change),
+      this.#onReplicas(replicas, change),
+    ]);
+    return { failures: [...ofMasters, ...ofReplicas.filter(mayBeLocked)], warnings: await release.save() };
   }
 
-  /** Before Redis 7.0, scripts ignore min-replicas-to-write. Only a pause stops them. */
   get #letsScriptsWrite(): boolean {
-    return this.#source.shards.some(({ info }) => versionOf(info).major < 7);
+    return this.#source.shards.some(({ info }) => letsScriptsWrite(info));
+  }
+
+  get #replicas(): Peer[] {
+    return this.#source.layout.nodes.filter((node) => !this.#isMaster(node));
+  }
+
+  get #askedReplicas(): Peer[] {
+    return this.#replicas.filter(({ address }) => !this.#leftOut.has(formatAddress(address)));
+  }
+
+  #isMaster(node: Peer): boolean {
+    return this.#source.shards.some(
+      ({ id, address }) => id === node.id || sameAddress(address, node.address),
+    );
   }
 
   #clientAt(node: Peer): NodeClient {
     return this.#source.pool.at(node, 'lock');
   }
 
-  async #onAll(change: (client: NodeClient) => Promise<unknown>): Promise<NodeFailure[]> {
-    const failures: NodeFailure[] = [];
-    await Promise.all(
-      this.#source.layout.nodes.map((node) =>
-        change(this.#clientAt(node))
-          // The first command after a dropped connection can fail.
-          .catch((error: unknown) =>
-            error instanceof ConnectionLost ? change(this.#clientAt(node)) : Promise.reject(error),
-          )
-          .catch((error: unknown) => {
-            if (!(error instanceof TribError)) throw error;
-            failures.push({ node: node.address, reason: error.message });
-          }),
-      ),
-    );
-    return failures;
+  #graceMs(name: string): number | undefined {
+    if (this.#roundTripsMs === undefined) return undefined;
+    // A replica that has appeared since has no connection yet, and is probably as far away as the others.
+    const roundTripMs = this.#roundTripsMs.get(name) ?? Math.max(0, ...this.#roundTripsMs.values());
+    return replicaGraceMs + Math.round(graceRoundTrips * roundTripMs);
   }
-}
 
-async function settingsOf(client: NodeClient): Promise<Map<string, string>> {
-  const replies = await client.demandAll(
-    lockSettings.map((name) => ['CONFIG', 'GET', name]),
-    options,
-  );
-  return new Map(
-    replies.flatMap((reply) => (Array.isArray(reply) ? [[String(reply[0]), String(reply[1])]] : [])),
-  );
-}
+  async #onMasters(change: (node: Peer) => Promise<unknown>): Promise<NodeFailure[]> {
+    const { shards, pool } = this.#source;
+    const all = await Promise.all(
+      shards.map((node) => failureOf(node.address, () => change(node), pool.clock)),
+    );
+    return all.flat();
+  }
 
-async function configure(client: NodeClient, changes: readonly [string, number][]): Promise<void> {
-  await client.demandAll(
-    changes.map((change) => ['CONFIG', 'SET', ...change]),
-    options,
-  );
+  async #onReplicas(
+    replicas: readonly Peer[],
+    change: (node: Peer) => Promise<unknown>,
+    limitOf = (name: string): number | undefined => this.#graceMs(name),
+  ): Promise<NodeFailure[]> {
+    const { clock } = this.#source.pool;
+    const ask = async (node: Peer): Promise<NodeFailure[]> => {
+      const name = formatAddress(node.address);
+      const limitMs = limitOf(name);
+      const asking = failureOf(node.address, () => change(node), clock);
+      const failures = await (limitMs === undefined ? asking : within(clock, limitMs, asking));
+      if (failures !== undefined) return failures;
+      const silent = { node: node.address, reason: `It did not answer within ${limitMs} ms.` };
+      this.#leftOut.set(name, silent);
+      return [silent];
+    };
+    return (await Promise.all(replicas.map(ask))).flat();
+  }
 }

@@ -118,6 +118,11 @@ export class Syncer {
     moved.clear();
   }
 
+  /** From now on, a replica of the source that is behind or silent is left for its master at once. */
+  stopWaitingForReplicas(): void {
+    if (this.#feeds !== undefined) this.#feeds.isHurried = true;
+  }
+
   /** Repeats reads outside a round until they succeed. A round in between adopts new masters. */
   patiently<T>(read: () => Promise<T>): Promise<T> {
     return patiently(this.#context, this.#step.source[0] as Address, async (isRepeated) => {

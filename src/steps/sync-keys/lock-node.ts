@@ -1,0 +1,126 @@
+/** Reads, sets and removes the lock of a cutover on one node, also in its configuration file. */
+
+import { ConnectionLost, ReplyError, refusal } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
+import type { Clock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+
+export const lockOptions = { timeoutMs: 1000 };
+export const unpause = ['CLIENT', 'UNPAUSE'];
+const rewrite = ['CONFIG', 'REWRITE'];
+
+export interface NodeFailure {
+  readonly node: Address;
+  readonly reason: string;
+  readonly error?: TribError;
+}
+
+/** Before Redis 7.0, scripts ignore min-replicas-to-write. Only a pause stops them. */
+export function letsScriptsWrite(info: InfoFields): boolean {
+  return versionOf(info).major < 7;
+}
+
+/** Throws a TribError. */
+export async function settingsOf(client: NodeClient): Promise<Map<string, string>> {
+  const replies = await client.demandAll(
+    lockSettings.map((name) => ['CONFIG', 'GET', name]),
+    lockOptions,
+  );
+  return new Map(
+    replies.flatMap((reply) => (Array.isArray(reply) ? [[String(reply[0]), String(reply[1])]] : [])),
+  );
+}
+
+/** Throws a TribError. */
+export async function configure(client: NodeClient, changes: readonly [string, number][]): Promise<void> {
+  await client.demandAll(
+    changes.map((change) => ['CONFIG', 'SET', ...change]),
+    lockOptions,
+  );
+}
+
+/** Empty if the change succeeds. */
+export async function failureOf(
+  node: Address,
+  change: () => Promise<unknown>,
+  clock: Clock,
+): Promise<NodeFailure[]> {
+  const startMs = clock.monotonicMs();
+  try {
+    await change().catch((error: unknown) => {
+      // The first command after a dropped connection can fail. A host that is down is not tried twice.
+      const isDropped =
+        error instanceof ConnectionLost && clock.monotonicMs() - startMs < lockOptions.timeoutMs;
+      return isDropped ? change() : Promise.reject(error);
+    });
+    return [];
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    return [{ node, reason: error.message, error }];
+  }
+}
+
+/** Releases nodes, and afterwards rewrites their files, so that no write waits for a disk. */
+export class Release {
+  readonly #isPaused: boolean;
+  readonly #released = new Map<NodeClient, { readonly file: string | undefined; readonly changes: string }>();
+
+  /** `isPaused`: the pause of a cutover may still last. */
+  constructor(isPaused: boolean) {
+    this.#isPaused = isPaused;
+  }
+
+  /** The number of nodes that were locked. */
+  get count(): number {
+    return this.#released.size;
+  }
+
+  /** Throws a TribError. */
+  async on(client: NodeClient): Promise<void> {
+    const settings = await settingsOf(client);
+    const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
+    const info = parseInfo((await client.demandAll(sections, lockOptions)).join('\n'));
+    const changes = changesToRelease(settings);
+    if (isLocked(settings))
+      this.#released.set(client, {
+        file: mayHaveSavedLock(info) ? info.get('config_file') || undefined : undefined,
+        changes: changes.map((change) => change.join(' ')).join(' and '),
+      });
+    await configure(client, changes);
+    if (this.#isPaused || letsScriptsWrite(info)) await client.demand(unpause, lockOptions);
+  }
+
+  /** Returns a warning for each file that may still have the lock. */
+  async save(): Promise<string[]> {
+    const saving = [...this.#released].map(async ([client, { file, changes }]) => {
+      if (file === undefined) return [];
+      try {
+        const [reply] = await client.pipeline([rewrite]);
+        if (reply instanceof ReplyError) throw refusal(client.address, rewrite, reply);
+        return [];
+      } catch (error) {
+        if (!(error instanceof TribError)) throw error;
+        return `${formatAddress(client.address)} may refuse writes again after a restart, because its configuration file could not be rewritten. If ${file} has a min-replicas-to-write of a million or more, set ${changes} there. ${error.message}`;
+      }
+    });
+    return (await Promise.all(saving)).flat();
+  }
+}
+
+/**
+ * False if the statistics show that this process was locked by a cutover, and has never rewritten its file. A process
+ * that has read the lock from its file lacks the calls of the cutover. Before Redis 7.0, they do not tell subcommands apart.
+ */
+function mayHaveSavedLock(info: InfoFields): boolean {
+  const hasRun = (command: string): boolean => {
+    const stats = info.get(`cmdstat_${command}`) ?? '';
+    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(stats)?.[1] ?? 0);
+    return count('calls') > count('failed_calls');
+  };
+  const wasLockedHere = hasRun('config|set') && hasRun('client|unpause');
+  return !wasLockedHere || hasRun('config|rewrite') || hasRun('config|resetstat');
+}
