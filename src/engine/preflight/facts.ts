@@ -10,6 +10,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
+import type { DeniedCommand } from '../../survey/probe-rights.ts';
 
 export interface Facts {
   readonly plan: Plan;
@@ -98,12 +99,7 @@ export type Mismatch =
 export type Flow = Route & Load & { readonly mismatches?: readonly Mismatch[] };
 
 /** A command that the plan needs and a server refuses. */
-export interface Denial {
-  readonly node: string;
-  /** As in ACL rules: "cluster|setslot". */
-  readonly command: string;
-  /** "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried. */
-  readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'no reply';
+export interface Denial extends DeniedCommand {
   /** Set if the plan can do without the command. */
   readonly onlyFor?: Purpose | undefined;
 }

@@ -13,6 +13,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
+import { probeRights } from '../../survey/probe-rights.ts';
 import { askServer } from './ask-server.ts';
 import { chooseDialect } from './choose-engine.ts';
 import {
@@ -26,7 +27,6 @@ import {
 } from './facts.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
-import { probeRights } from './probe-rights.ts';
 import { askOutlook } from './resilience.ts';
 import { type Need, needsOf } from './rights.ts';
 import { type PlannedRoute, routesOf } from './routes.ts';

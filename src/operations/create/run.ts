@@ -1,13 +1,13 @@
 /** Creates a cluster from separate nodes. */
 import type { Topology } from '../../cluster/topology.ts';
 import { seededRandom } from '../../core/random.ts';
-import { probeRights } from '../../engine/preflight/probe-rights.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
+import { probeRights } from '../../survey/probe-rights.ts';
 import { surveyEach } from '../../survey/survey.ts';
 import { type CreateRequest, castOf, planCreate, refuseTooFew } from './plan.ts';
 import { createIfMissing } from './run-if-missing.ts';

@@ -9,8 +9,8 @@ import { changesToLock } from '../../cluster/write-lock.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { probeRights } from '../../engine/preflight/probe-rights.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { probeRights } from '../../survey/probe-rights.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import {
   configure,

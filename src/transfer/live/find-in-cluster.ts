@@ -76,6 +76,11 @@ export async function findInCluster(
   const [failure] = failures;
   if (failure === undefined) {
     const seed = formatAddress(masters[0]?.address ?? (seeds[0] as Address));
+    // No failover will cure that.
+    if (earlier === undefined && owned.size === 0 && members.length === 1)
+      throw new TribError('failed', `${seed} belongs to no cluster, and has no slots.`, {
+        hint: 'Check the address and its port.',
+      });
     throw new ConnectionLost(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
       hint: `See trib check ${seed}`,
     });

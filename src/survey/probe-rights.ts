@@ -2,13 +2,20 @@
  * Finds the commands that a server denies, without running any: a server checks permissions before it looks at the
  * arguments, so each command is sent with invalid ones. ACL DRYRUN would itself need a permission, and Redis 7.0.
  */
-import { type Command, type Reply, ReplyError } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
-import { isUnrestricted, parseUsers } from '../../cluster/acl-users.ts';
-import { TribError } from '../../core/errors.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
-import { isAccessDenied } from '../../protocol/text/server-replies.ts';
-import type { Denial } from './facts.ts';
+import { type Command, type Reply, ReplyError } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import { isUnrestricted, parseUsers } from '../cluster/acl-users.ts';
+import { TribError } from '../core/errors.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { isAccessDenied } from '../protocol/text/server-replies.ts';
+
+export interface DeniedCommand {
+  readonly node: string;
+  /** As in ACL rules: "cluster|setslot". */
+  readonly command: string;
+  /** "key": denied for a key of the plan. "pattern": allowed only for some keys, including all that were tried. */
+  readonly why: 'command' | 'key' | 'pattern' | 'disabled' | 'no reply';
+}
 
 const replyTimeoutMs = 2000;
 const invalid = 'trib-probe';
@@ -42,7 +49,7 @@ export async function probeRights(
   client: NodeClient,
   commands: readonly string[],
   keys: readonly Buffer[],
-): Promise<Denial[]> {
+): Promise<DeniedCommand[]> {
   const node = formatAddress(client.address);
   try {
     // A connection, unlike a client, never reconnects: that would execute what was meant to be queued.
@@ -58,7 +65,7 @@ export async function probeRights(
 }
 
 type Send = (commands: readonly Command[]) => Promise<Reply[]>;
-type Reason = Denial['why'] | undefined;
+type Reason = DeniedCommand['why'] | undefined;
 
 async function reasonsOf(
   send: Send,
