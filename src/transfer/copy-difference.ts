@@ -4,7 +4,7 @@
  */
 import { BytesError } from '../core/bytes.ts';
 import type { DataDifference } from '../plan/reports.ts';
-import { differenceOf } from '../protocol/rdb/difference.ts';
+import { differenceOf, isSameHyperLogLog } from '../protocol/rdb/difference.ts';
 import { objectFor } from '../protocol/rdb/older-formats.ts';
 import { isSameObject, type RawObject } from '../protocol/rdb/raw-object.ts';
 import { REDIS_8_VERSION } from '../protocol/rdb/version.ts';
@@ -42,7 +42,10 @@ export function differenceBetween(
   // Within the tolerance, one side may have expired already.
   if (source.object === undefined) return isGone(target, nowMs + toleranceMs) ? undefined : 'extra';
   if (target.object === undefined) return isGone(source, nowMs + toleranceMs) ? undefined : 'missing';
-  if (!isSameObject(source.object, target.object, nowMs)) {
+  if (
+    !isSameObject(source.object, target.object, nowMs) &&
+    !isSameHyperLogLog(source.object, target.object)
+  ) {
     const difference = differenceOf(source.object, target.object, nowMs);
     if (difference !== undefined || !ignoresReads) return difference ?? 'groups';
   }

@@ -35,6 +35,8 @@ const planted = {
   ],
   pending: [group, 'XACK $ g 1', 'groups'],
   delivered: [group, 'XGROUP SETID $ g 2', 'groups'],
+  lag: [group, 'XGROUP SETID $ g 1 ENTRIESREAD 0', 'groups'],
+  registers: ['PFADD $ a', 'PFADD $ b', 'value'],
   deliveries: [group, 'XCLAIM $ g c 0 1', 'groups'],
   consumer: [group, 'XGROUP CREATECONSUMER $ g d', 'groups'],
 } as const;
@@ -55,12 +57,14 @@ for (const [engines, count] of pairs) {
       for (const [key, [lines]] of Object.entries(planted)) await run(scene.from, lines.replaceAll('$', key));
       for (const master of scene.source.masters)
         for (const name of ['gone', 'other']) await master.call('FUNCTION', 'LOAD', library(name, 1));
+      await scene.from.call('PFADD', 'counted', 'a', 'b');
       await scene.sync();
+      await scene.to.call('PFCOUNT', 'counted');
       const dir = join(scene.dir, 'backup');
       for await (const _ of backup({ seeds: scene.source.addresses, dir }));
       const sources = [{}, { source: { dir } }];
       for (const options of sources)
-        expect(await scene.verify(options)).toMatchObject({ keys: count + 16, differences: [] });
+        expect(await scene.verify(options)).toMatchObject({ keys: count + 19, differences: [] });
 
       for (const [key, [, lines]] of Object.entries(planted)) await run(scene.to, lines.replaceAll('$', key));
       await scene.to.call('FUNCTION', 'DELETE', 'gone');

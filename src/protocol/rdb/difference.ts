@@ -1,10 +1,29 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
-import { BytesError } from '../../core/bytes.ts';
+import { ByteReader, BytesError } from '../../core/bytes.ts';
+import { withoutCachedCount } from './hyperloglog.ts';
 import type { RdbStream, RdbValue } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { isSameValue } from './same-value.ts';
+import { lagOf } from './stream-counter.ts';
+import { readBytes } from './strings.ts';
 
 export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
+
+/** The type of a stream before Redis 7.0, which has no counters and therefore no lag. */
+const UNCOUNTED_STREAM = 15;
+const STRING = 0;
+
+/** True for two strings that differ at most in the count that a HyperLogLog caches. */
+export function isSameHyperLogLog(a: RawObject, b: RawObject): boolean {
+  if (a.type !== STRING || b.type !== STRING) return false;
+  const registersOf = ({ body }: RawObject): Buffer => withoutCachedCount(readBytes(new ByteReader(body)));
+  try {
+    return registersOf(a).equals(registersOf(b));
+  } catch (error) {
+    if (error instanceof BytesError) return false;
+    throw error;
+  }
+}
 
 /**
  * For values that `isSameObject` tells apart. Undefined if `b` is a copy of `a` all the same. Ignores hash fields that
@@ -12,7 +31,11 @@ export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
  */
 export function differenceOf(a: RawObject, b: RawObject, nowMs: number): ValueDifference | undefined {
   try {
-    return differenceOfValues(decodeObject(a), decodeObject(b), nowMs);
+    const [first, second] = [decodeObject(a), decodeObject(b)];
+    const difference = differenceOfValues(first, second, nowMs);
+    if (difference !== undefined || a.type === UNCOUNTED_STREAM || b.type === UNCOUNTED_STREAM)
+      return difference;
+    return lagsOf(first) === lagsOf(second) ? undefined : 'groups';
   } catch (error) {
     if (error instanceof BytesError) return 'value';
     throw error;
@@ -29,6 +52,11 @@ function differenceOfValues(a: RdbValue, b: RdbValue, nowMs: number): ValueDiffe
   const [first, second] = [withoutStatistics(withoutReads(a, b)), withoutStatistics(b)];
   if (isSameValue(first, second, nowMs)) return undefined;
   return isSameValue({ ...first, groups: [] }, { ...second, groups: [] }, nowMs) ? 'groups' : 'value';
+}
+
+function lagsOf(value: RdbValue): string {
+  if (typeof value === 'string' || value.type !== 'stream') return '';
+  return JSON.stringify(value.groups.map((group) => `${lagOf(value, group)} ${group.name}`).sort());
 }
 
 /** Older formats lack these counters, and reads change the times without being replicated. */

@@ -4,7 +4,7 @@
  */
 import { type Int64, narrow } from '../../core/int64.ts';
 import { compareIds, isZero, type StreamId } from '../text/stream-id.ts';
-import type { RdbStream } from './objects.ts';
+import type { RdbStream, RdbStreamGroup } from './objects.ts';
 
 export type StreamCounts = Pick<RdbStream, 'size' | 'entriesAdded' | 'firstId' | 'lastId' | 'maxDeletedId'>;
 
@@ -31,4 +31,21 @@ export function entriesUpTo(stream: StreamCounts, id: StreamId): Int64 | undefin
   const isWhole = isZero(stream.maxDeletedId) || compareIds(stream.maxDeletedId, stream.firstId) < 0;
   if (!isWhole || toFirst > 0) return undefined;
   return addCounts(entriesAdded, toFirst === 0 ? 1 - size : -size);
+}
+
+/** True if an entry at or after `start` may have been deleted. Source: streamRangeHasTombstones. */
+export function hasGapsFrom({ size, firstId, maxDeletedId }: StreamCounts, start: StreamId): boolean {
+  if (size === 0 || isZero(maxDeletedId)) return false;
+  return compareIds(firstId, maxDeletedId) <= 0 && compareIds(start, maxDeletedId) <= 0;
+}
+
+/** Number of entries that a group has not read yet; undefined if unknown. Source: streamReplyWithCGLag. */
+export function lagOf(
+  stream: StreamCounts,
+  { entriesRead, lastId }: Pick<RdbStreamGroup, 'entriesRead' | 'lastId'>,
+): Int64 | undefined {
+  if (stream.entriesAdded === 0) return 0;
+  const read =
+    entriesRead !== undefined && !hasGapsFrom(stream, lastId) ? entriesRead : entriesUpTo(stream, lastId);
+  return read === undefined ? undefined : addCounts(stream.entriesAdded, -read);
 }

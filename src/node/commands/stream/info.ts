@@ -1,5 +1,7 @@
 /** XINFO. Source: Redis t_stream.c xinfoCommand, xinfoReplyWithStreamInfo. */
+
 import type { Int64 } from '../../../core/int64.ts';
+import { lagOf } from '../../../protocol/rdb/stream-counter.ts';
 import { array, bulk, integer, nullBulk, type RespVersion } from '../../../protocol/resp/encode.ts';
 import { byName, type Consumer, type Group, type PendingEntry } from '../../keyspace/types/stream/group.ts';
 import type { IdList } from '../../keyspace/types/stream/id-list.ts';
@@ -96,7 +98,7 @@ function fullGroup(found: Stream, group: Group, count: number, context: Context)
       name: bulk(group.name),
       'last-delivered-id': idReply(group.lastId),
       'entries-read': known(group.entriesRead, resp),
-      lag: known(found.lagOf(group), resp),
+      lag: known(lagOf(found, group), resp),
       'pel-count': integer(group.pending.size),
       pending: pendingReply(group.pending, count, true),
       consumers: array(consumers.map((consumer) => fullConsumer(consumer, count, context))),
@@ -134,7 +136,7 @@ function groups(context: Context, argv: readonly string[]): Reply {
         pending: integer(group.pending.size),
         'last-delivered-id': idReply(group.lastId),
         'entries-read': known(group.entriesRead, resp),
-        lag: known(found.lagOf(group), resp),
+        lag: known(lagOf(found, group), resp),
       },
       resp,
     ),

@@ -5,8 +5,13 @@
  */
 import type { Int64 } from '../../../../core/int64.ts';
 import type { RdbStream } from '../../../../protocol/rdb/objects.ts';
-import { addCounts, entriesUpTo, type StreamCounts } from '../../../../protocol/rdb/stream-counter.ts';
-import { compareIds, isZero, MAX_ID, MIN_ID, type StreamId } from '../../../../protocol/text/stream-id.ts';
+import {
+  addCounts,
+  entriesUpTo,
+  hasGapsFrom,
+  type StreamCounts,
+} from '../../../../protocol/rdb/stream-counter.ts';
+import { compareIds, MAX_ID, MIN_ID, type StreamId } from '../../../../protocol/text/stream-id.ts';
 import type { Collection } from '../../value.ts';
 import { Counted } from '../memory.ts';
 import type { ValueHost } from '../row.ts';
@@ -185,28 +190,12 @@ export class Stream extends Counted implements Collection, StreamCounts {
     this.count(-group.memoryBytes);
   }
 
-  /** True if XDEL may have deleted an entry from `start` on. Source: streamRangeHasTombstones. */
-  #hasGapsFrom(start: StreamId): boolean {
-    const { maxDeletedId } = this;
-    if (this.#size === 0 || isZero(maxDeletedId)) return false;
-    return compareIds(this.firstId, maxDeletedId) <= 0 && compareIds(start, maxDeletedId) <= 0;
-  }
-
   /** Advances a group to an entry that it is about to read for the first time. Source: streamReplyWithRange. */
   countRead(group: Group, id: StreamId): void {
-    if (group.entriesRead !== undefined && !this.#hasGapsFrom(id))
+    if (group.entriesRead !== undefined && !hasGapsFrom(this, id))
       group.entriesRead = addCounts(group.entriesRead, 1);
     else if (this.entriesAdded !== 0) group.entriesRead = entriesUpTo(this, id);
     group.lastId = id;
-  }
-
-  /** Number of entries that a group has not read yet; undefined if unknown. Source: streamReplyWithCGLag. */
-  lagOf(group: Group): Int64 | undefined {
-    const { entriesAdded } = this;
-    if (entriesAdded === 0) return 0;
-    const isCounted = group.entriesRead !== undefined && !this.#hasGapsFrom(group.lastId);
-    const read = isCounted ? group.entriesRead : entriesUpTo(this, group.lastId);
-    return read === undefined ? undefined : addCounts(entriesAdded, -read);
   }
 
   copy(): Stream {
