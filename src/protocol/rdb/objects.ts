@@ -181,6 +181,11 @@ const STREAM = 19;
 export const ARRAY = 28;
 const EXPIRING_HASH: Readonly<Record<ExpiringHashFormat, number>> = { redis: 24, valkey: VALKEY_TYPES + 22 };
 
+/** Redis has four such types: two of release candidates, the final one, and its listpack. */
+export function isExpiringHash(type: number): boolean {
+  return (type >= 22 && type <= 25) || type === EXPIRING_HASH.valkey;
+}
+
 /** Indexed by type number. */
 export const rdbTypes: ReadonlyMap<number, RdbTypeRow> = new Map<number, RdbTypeRow>([
   [STRING, { name: 'string', decode: readString }],

@@ -4,6 +4,7 @@ import { type Command, ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { BytesError } from '../../core/bytes.ts';
 import { TribError } from '../../core/errors.ts';
+import { isExpiringHash } from '../../protocol/rdb/objects.ts';
 import { UnsupportedType } from '../../protocol/rdb/older-formats.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { isOutOfMemory, isUnknownCommand } from '../../protocol/text/server-replies.ts';
@@ -203,8 +204,9 @@ export class Copier {
     const entries = await readKeys(source, keys);
     const oversized = await this.write(entries);
     await this.finish();
-    for (const { db, key, moment, expireAtMs } of entries) {
-      const copy = obstacles.has({ db, key }) ? undefined : { moment, expireAtMs };
+    for (const { db, key, moment, expireAtMs, object } of entries) {
+      const hasExpiringFields = object !== undefined && isExpiringHash(object.type);
+      const copy = obstacles.has({ db, key }) ? undefined : { moment, expireAtMs, hasExpiringFields };
       large.end({ db, key }, copy, clock.monotonicMs());
     }
     for (const key of oversized) await this.#copyLarge([key], true);

@@ -63,6 +63,7 @@ export async function copyInParts(
   };
   const length = Number(start.reply);
   const each = Math.max(1, Math.min(maxPartElements, Math.floor((length * partBytes) / (name.bytes || 1))));
+  let hasExpiringFields = false;
   const copy = async (): Promise<void> => {
     await write([['UNLINK', key]]);
     for await (const part of partsOf(collection, key, length, each, ask)) {
@@ -70,6 +71,7 @@ export async function copyInParts(
       // ZSCAN returns each member before its score.
       const args = collection.write === 'ZADD' ? part.toReversed() : part;
       const expiries = collection.write === 'HSET' ? await fieldExpiries(key, part, ask) : [];
+      hasExpiringFields ||= expiries.length > 0;
       await write([[collection.write, key, ...args], ...expiries]);
     }
     if (expireAtMs >= 0) await write([['PEXPIREAT', key, expireAtMs]]);
@@ -77,7 +79,12 @@ export async function copyInParts(
   await copy().catch(asReplaced(name));
   // A key that is emptied and filled again meanwhile loses its expiry on the source only.
   const isExact = expireAtMs === -1 && moment.from.offset === moment.to.offset;
-  return { moment: { ...moment, to }, expireAtMs, ...(isExact && { tolerates: collection.tolerates }) };
+  return {
+    moment: { ...moment, to },
+    expireAtMs,
+    hasExpiringFields,
+    ...(isExact && { tolerates: collection.tolerates }),
+  };
 }
 
 type Ask = (command: Command) => Promise<Reply | undefined>;

@@ -6,6 +6,7 @@ import type { Moment } from '../../transfer/live/data-set.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { UNKNOWN_DB } from './changes.ts';
 import type { Write } from './feed.ts';
+import { repeatableFor } from './repeatable.ts';
 
 export const largeKeyBytes = 32_000;
 const maxKeys = 20_000;
@@ -14,17 +15,12 @@ const bytesPerArgument = 60;
 /** A key that expires sooner may be gone from the target before its writes arrive. */
 const minLifeMs = 20_000;
 
-/** Their effect on their only key depends on nothing else, and is the same on all servers. */
-const repeatable = new Set(
-  `append setrange setbit bitfield lpush rpush lpushx rpushx lpop rpop lset ltrim lrem linsert sadd srem
-   hset hmset hsetnx hdel hincrby zadd zincrby zrem zpopmin zpopmax zremrangebyrank zremrangebyscore zremrangebylex
-   xadd xdel xtrim xack xclaim xgroup pexpireat persist`.split(/\s+/),
-);
-
 /** The copy of a key on the target. */
 export interface Copy {
   readonly moment: Moment;
   readonly expireAtMs: number;
+  /** It is a hash in which fields expire. */
+  readonly hasExpiringFields?: boolean;
   /** Writes during `moment` that can be repeated whether or not the copy has seen them. */
   readonly tolerates?: (args: readonly string[]) => boolean;
 }
@@ -105,12 +101,14 @@ export class LargeKeys {
     let { expireAtMs } = copy;
     const writes: Write[] = [];
     for (const write of recorded.filter(({ id, offset }) => id !== from.id || offset > from.offset)) {
-      const args = forKey(name.key, write.args);
+      const args = repeatableFor(name.key, write.args);
       const isInDatabase = write.db === name.db || isOnlyDatabase;
       if (args === undefined || write.id !== from.id || !isInDatabase) return undefined;
       tracked.isTorn = write.offset <= to.offset && copy.tolerates?.(args) !== true;
       if (tracked.isTorn) return undefined;
       if (expireAtMs !== -1 && expireAtMs < nowMs + minLifeMs) return undefined;
+      // A field may have expired on the target by now: it would start at 0, or the emptied key would lose its expiry.
+      if (copy.hasExpiringFields && (args[0] === 'hincrby' || expireAtMs !== -1)) return undefined;
       expireAtMs = expiryAfter(args, expireAtMs);
       writes.push({ ...write, args });
     }
@@ -141,14 +139,4 @@ function bytesOf({ args }: Write): number {
 function expiryAfter([name, , time]: readonly string[], beforeMs: number): number {
   if (name === 'pexpireat') return Number(time);
   return name === 'persist' ? -1 : beforeMs;
-}
-
-/** A command with the same effect on `key` and no other, with its name in lower case. */
-function forKey(key: string, [given = '', ...args]: readonly string[]): readonly string[] | undefined {
-  const name = given.toLowerCase();
-  if (args[name === 'xgroup' ? 1 : 0] !== key) return undefined;
-  // Workers take jobs from a long queue in this way.
-  if ((name === 'rpoplpush' || name === 'lmove') && args[1] !== key)
-    return [/^left$/i.test(args[2] ?? '') ? 'lpop' : 'rpop', key];
-  return repeatable.has(name) ? [name, ...args] : undefined;
 }
