@@ -88,6 +88,19 @@ export interface SyncProgress {
   readonly lagMs: number | null;
 }
 
+/** What the writes of a source that is no cluster have shown, for the keys of a sync. Names of keys are escaped. */
+export interface SourceUsage {
+  readonly writes: number;
+  /** Uses of keys of several slots, with the keys of the first one. `MULTI` stands for transactions and scripts. */
+  readonly crossSlot: readonly {
+    readonly command: string;
+    readonly count: number;
+    readonly keys: readonly string[];
+  }[];
+  /** Writes to other databases than 0, with the key of the first one. */
+  readonly databases: readonly { readonly database: number; readonly count: number; readonly key: string }[];
+}
+
 export interface SyncResult {
   readonly written: number;
   readonly deleted: number;

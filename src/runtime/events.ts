@@ -13,6 +13,7 @@ import type {
   Account,
   Comparison,
   Preflight,
+  SourceUsage,
   SyncProgress,
   SyncResult,
   Verification,
@@ -207,6 +208,8 @@ export type TribEvent =
   | ({ readonly type: 'sync-progress' } & SyncProgress)
   /** The target of a sync has caught up. */
   | ({ readonly type: 'synced' } & SyncResult)
+  /** A sync or its dry run has stopped watching the writes of a source that is no cluster. */
+  | ({ readonly type: 'usage-seen' } & SourceUsage)
   /** The source of a cutover accepts writes; `nodes` of it refused them before. */
   | { readonly type: 'source-released'; readonly nodes: number }
   /** The data of a cluster was compared with its source. */

@@ -96,6 +96,11 @@ export class JsonView implements View {
         Object.assign(this.#document, result);
         break;
       }
+      case 'usage-seen': {
+        const { type: _, ...usage } = event;
+        this.#document['usage'] = usage;
+        break;
+      }
       case 'source-released':
         this.#document['released'] = event.nodes;
         break;

@@ -21,6 +21,7 @@ import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
 import { type Ends, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
 import { releaseNodes } from '../../steps/sync-keys/release.ts';
+import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
@@ -37,6 +38,8 @@ export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
   readonly keysPerSecond?: number | undefined;
   /** How long the writes of the source may wait during a cutover. */
   readonly cutoverTimeoutMs?: number | undefined;
+  /** How long a dry run watches the writes of a source that is no cluster; default 3000, and 0 for not at all. */
+  readonly watchMs?: number | undefined;
   /** Folder for the progress. Without it, another run cannot continue this one. */
   readonly stateDir?: string | undefined;
 }
@@ -59,7 +62,8 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
         const empty = emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source');
         if (empty !== undefined) emit({ type: 'note', severity: 'warning', message: empty });
         const planned = await planStep(options, masters, ends);
-        const start = await admit(planned, ends, new Checkpoint(options.stateDir, ends).found);
+        const { found } = new Checkpoint(options.stateDir, ends);
+        const start = await admit(planned, ends, found);
         if (start === 'continued' && planned.readsStream)
           emit({
             type: 'note',
@@ -75,6 +79,10 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
           );
           for (const message of warnings) emit({ type: 'note', severity: 'warning', message });
         }
+        // Before the question, so that the operator can still say no.
+        if (start === 'continued' && found?.usage) warnOfUsage(found.usage, 'During earlier runs', emit);
+        if (options.dryRun && planned.readsStream && start !== 'complete')
+          await watchUsage(ends, options.watchMs ?? defaultWatchMs, { ...accessOf(tools, options), emit });
         return planned;
       }),
     );

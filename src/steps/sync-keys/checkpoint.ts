@@ -17,6 +17,7 @@ import type { Position } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import type { Ends } from './ends.ts';
 import type { WriteCount } from './other-writers.ts';
+import { type SavedUsage, schemaOfUsage } from './usage.ts';
 
 const CHECKPOINT_VERSION = 1;
 
@@ -38,6 +39,7 @@ export interface TargetMark extends Position {
 export interface Progress {
   readonly feeds: readonly FeedState[];
   readonly marks: readonly TargetMark[];
+  readonly usage?: SavedUsage | undefined;
   readonly left: {
     readonly copy: readonly SlotRange[];
     readonly sweep: readonly SlotRange[];
@@ -59,6 +61,7 @@ function schemaOfFile() {
     ...savedSelectionFields(),
     feeds: v.array(v.object({ copied, read: v.object(position), slots, keys: integer() })),
     marks: v.array(v.object({ ...position, runId: v.string(), slots })),
+    usage: v.optional(schemaOfUsage()),
     left: v.object({
       copy: slots,
       sweep: slots,

@@ -9,8 +9,14 @@ import { allSlots } from '../../transfer/live/shard.ts';
 export type Effect =
   | { readonly kind: 'none' | 'functions' }
   | { readonly kind: 'select'; readonly db: number }
-  /** `otherDb`: they may have changed in this database too. */
-  | { readonly kind: 'keys'; readonly keys: readonly string[]; readonly otherDb?: number }
+  | {
+      readonly kind: 'keys';
+      readonly keys: readonly string[];
+      /** They may have changed in this database too. */
+      readonly otherDb?: number;
+      /** The arguments that are certain to be keys, written or read, if these are not `keys`. */
+      readonly named?: readonly string[];
+    }
   /** The shard has deleted its keys in these slots. */
   | { readonly kind: 'flush'; readonly slots: readonly SlotRange[] }
   /** Any key of the shard may have changed. */
@@ -65,7 +71,12 @@ export function effectOf(args: readonly string[], positions: KeyPositions): Effe
       return { kind: 'keys', keys: args.slice(1, 2), otherDb: Number(args[2]) };
     case 'copy': {
       const at = args.findLastIndex((arg, index) => index > 2 && /^db$/i.test(arg));
-      return { kind: 'keys', keys: args.slice(2, 3), ...(at > 0 && { otherDb: Number(args[at + 1]) }) };
+      return {
+        kind: 'keys',
+        keys: args.slice(2, 3),
+        named: args.slice(1, 3),
+        ...(at > 0 && { otherDb: Number(args[at + 1]) }),
+      };
     }
     case 'xgroup':
       return { kind: 'keys', keys: args.slice(2, 3) };
@@ -78,11 +89,26 @@ function keysOf(args: readonly string[], positions: ReturnType<KeyPositions['get
   // A command without arguments that COMMAND does not list may be a renamed FLUSHALL.
   if (positions === undefined && args.slice(1).every((arg) => /^a?sync$/i.test(arg)))
     return { kind: 'anything' };
-  if (positions === undefined) return { kind: 'keys', keys: args.slice(1) };
+  if (positions === undefined) return { kind: 'keys', keys: args.slice(1), named: namedBy(args) };
   const { first, last, step } = positions;
   if (first === 0) return { kind: 'keyless' };
   const keys = args.slice(first, (last < 0 ? args.length + last : last) + 1);
   return { kind: 'keys', keys: step === 1 ? keys : keys.filter((_, index) => index % step === 0) };
+}
+
+/** For commands whose keys have no fixed positions, or all if the server denies COMMAND. */
+function namedBy([given = '', ...args]: readonly string[]): readonly string[] {
+  const name = given.toLowerCase();
+  const first = args.slice(0, 1);
+  if (/^z(union|inter|diff)store$/.test(name)) return [...first, ...args.slice(2, 2 + Number(args[1]))];
+  if (name === 'msetex') return args.slice(1, 1 + 2 * Number(args[0])).filter((_, index) => index % 2 === 0);
+  if (name === 'bitop') return args.slice(1);
+  if (/^(sort|georadius(bymember)?)$/.test(name)) {
+    const at = args.findLastIndex((arg, index) => index > 0 && /^store(dist)?$/i.test(arg));
+    return at === -1 ? first : [...first, ...args.slice(at + 1, at + 2)];
+  }
+  // The command of a module may start with anything.
+  return name.includes('.') ? [] : first;
 }
 
 function rangesIn(words: readonly (string | undefined)[]): readonly SlotRange[] {

@@ -18,6 +18,7 @@ import { cutOver, giveUp } from './cutover.ts';
 import { type Ends, withEnds } from './ends.ts';
 import { SourceLock } from './lock.ts';
 import { Syncer } from './syncer.ts';
+import { warnOfUsage } from './watch-usage.ts';
 
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;
@@ -116,6 +117,7 @@ class Sync {
       reporting.cancel();
       this.#ended.abort();
       syncer.close();
+      if (syncer.usage !== undefined) emit({ type: 'usage-seen', ...syncer.usage.report });
       await Promise.all([syncer.saveEnd(), this.#reportEnd()]);
     }
   }
@@ -149,6 +151,8 @@ class Sync {
   }
 
   #cutOver(): Promise<number> {
+    const { usage } = this.#syncer;
+    if (usage !== undefined) warnOfUsage(usage.report, 'During this sync', this.#context.emit);
     this.#enter('cutover');
     return cutOver(this.#syncer, this.#step.cutoverTimeoutMs, () => this.#audit(), this.#context);
   }

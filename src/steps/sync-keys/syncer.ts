@@ -31,6 +31,8 @@ import { Obstacles } from './obstacles.ts';
 import { countWrites, type WriteCount } from './other-writers.ts';
 import { Pass } from './pass.ts';
 import { Target } from './target.ts';
+import type { Usage } from './usage.ts';
+import { followUsage } from './watch-usage.ts';
 
 const never = Number.NEGATIVE_INFINITY;
 const deferredPauseMs = 20;
@@ -39,6 +41,8 @@ export class Syncer {
   readonly ends: Ends;
   readonly changes = new Changes();
   readonly obstacles = new Obstacles((message) => this.#warn(message));
+  /** Undefined if the source is a cluster, or has no stream. */
+  readonly usage: Usage | undefined;
   readonly #step: SyncKeys;
   readonly #context: StepContext;
   readonly #checkpoint: Checkpoint;
@@ -81,6 +85,7 @@ export class Syncer {
       sweep: SlotSet.fromRanges(sweep),
       sinceMs: never,
     });
+    this.usage = step.readsStream ? followUsage(ends, saved?.usage, context.emit) : undefined;
     const listener = { onWrite: this.#onWrite.bind(this), onGap: this.#onGap.bind(this) };
     if (step.readsStream)
       this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
@@ -249,6 +254,7 @@ export class Syncer {
 
   #onWrite(write: Write, effect: Effect): void {
     const { changes } = this;
+    this.usage?.add(write, effect);
     switch (effect.kind) {
       case 'keys':
         for (const key of effect.keys) {
@@ -289,6 +295,7 @@ export class Syncer {
   #onGap(slots: SlotSet, reason: string | undefined): void {
     this.changes.functions = true;
     if (slots.size === 0) return;
+    this.usage?.skip();
     this.syncedMs = never;
     this.#rescan(slots, slots, never);
     const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
@@ -311,6 +318,7 @@ export class Syncer {
           sweep: slotsTo('sweep'),
           keys: this.#leftKeys,
         },
+        usage: this.usage?.saved,
         cutover: this.#cutover,
         writes,
       });
