@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
-import type { Clock } from '../core/clock.ts';
+import { type Clock, within } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost, encodeCommands, ReplyError, refusal } from './command.ts';
@@ -15,24 +15,26 @@ export interface SubscriptionOptions {
   readonly channel: string;
   /** For connecting, and for the reply to SUBSCRIBE. */
   readonly timeoutMs: number;
-  readonly onMessage: (text: string) => void;
+  /** An invalidation has a list of keys, or null. */
+  readonly onMessage: (message: Buffer | readonly Buffer[] | null) => void;
   /** Called once when the connection breaks, and not after `close`. */
   readonly onLost?: () => void;
 }
 
 export class Subscription {
   readonly #socket: Socket;
-  readonly #onLost: () => void;
+  readonly #options: SubscriptionOptions;
+  readonly #pings: ((isAnswered: boolean) => void)[] = [];
   #closed = false;
 
-  private constructor(socket: Socket, onLost: () => void) {
+  private constructor(socket: Socket, options: SubscriptionOptions) {
     this.#socket = socket;
-    this.#onLost = onLost;
+    this.#options = options;
   }
 
   /** Uses up the connection of `client`. Resolves when the node has confirmed. Throws a TribError. */
   static async open(client: NodeClient, options: SubscriptionOptions): Promise<Subscription> {
-    const { channel, clock, timeoutMs, onMessage, onLost } = options;
+    const { channel, clock, timeoutMs, onMessage } = options;
     const socket = (await client.connect(timeoutMs)).detach();
     const where = formatAddress(client.address);
     const subscribe = ['SUBSCRIBE', channel];
@@ -50,11 +52,13 @@ export class Subscription {
       const parser = new RedisParser({
         returnBuffers: true,
         returnReply: (reply: unknown) => {
-          const [kind, , text] = Array.isArray(reply) ? reply.map(String) : [];
-          if (kind === 'message') onMessage(text ?? '');
+          const [first, , message] = Array.isArray(reply) ? reply : [];
+          const kind = String(first);
+          if (kind === 'message') onMessage(message);
+          if (kind === 'pong' && subscription !== undefined) subscription.#pings.shift()?.(true);
           if (kind !== 'subscribe' || subscription !== undefined) return;
           timer.cancel();
-          subscription = new Subscription(socket, onLost ?? (() => {}));
+          subscription = new Subscription(socket, options);
           resolve(subscription);
         },
         returnError: (error: Error) =>
@@ -69,14 +73,25 @@ export class Subscription {
     });
   }
 
+  /** True once all earlier messages have arrived. A node that does not answer in time counts as lost. */
+  async ping(): Promise<boolean> {
+    if (this.#closed) return false;
+    const answer = new Promise<boolean>((resolve) => this.#pings.push(resolve));
+    this.#socket.write(encodeCommands([['PING']]));
+    const isAnswered = await within(this.#options.clock, this.#options.timeoutMs, answer);
+    if (isAnswered === undefined) this.#lost();
+    return isAnswered === true;
+  }
+
   close(): void {
     this.#closed = true;
     this.#socket.destroy();
+    for (const resolve of this.#pings.splice(0)) resolve(false);
   }
 
   #lost(): void {
     if (this.#closed) return;
-    this.#closed = true;
-    this.#onLost();
+    this.close();
+    this.#options.onLost?.();
   }
 }

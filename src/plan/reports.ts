@@ -71,7 +71,7 @@ export interface Comparison {
 }
 
 export interface SyncProgress {
-  /** "comparing": the names of the keys on both sides. */
+  /** "comparing": the keys of both sides. */
   readonly phase: 'copying' | 'comparing' | 'following' | 'cutover';
   /** Keys in this run; one that changes counts each time. */
   readonly written: number;

@@ -65,8 +65,8 @@ export function keysOfSlots(slots: readonly Omit<DifferingKeys, 'nodes'>[]): str
 const maxKeysShown = 50;
 
 /** One line per name, and one with the number of omitted names. */
-export function keyLines(names: readonly string[]): string[] {
+export function keyLines(names: readonly string[], count = names.length): string[] {
   const shown = names.slice(0, maxKeysShown).map((name) => `    - ${name}`);
-  const more = names.length - shown.length;
+  const more = count - shown.length;
   return more > 0 ? [...shown, `    and ${more} more`] : shown;
 }

@@ -36,7 +36,7 @@ describe('a subscription', needs('openssl'), () => {
       let isLost = false;
       await Subscription.open(pool.at(node, 'subscription'), {
         ...{ clock: systemClock, channel: 'news', timeoutMs: 5000 },
-        onMessage: (text) => messages.push(text),
+        onMessage: (message) => messages.push(String(message)),
         onLost: () => {
           isLost = true;
         },

@@ -39,7 +39,7 @@ export class ProgressText {
 
 const phases = {
   copying: 'Copying',
-  comparing: 'Comparing key names',
+  comparing: 'Comparing keys',
   following: 'Following',
   cutover: 'Cutting over',
 };

@@ -65,7 +65,7 @@ function needsOfFlow({ step, way, source, target, keys, sample }: Flow): Need[] 
           versionOf(source?.info ?? target.info).major < 7 ? 'pttl' : 'pexpiretime',
           ...(locks ? ['config|get', 'config|set', 'client|pause', 'client|unpause'] : []),
         ),
-        ...on(target, 'scan', 'exists', 'restore', 'unlink'),
+        ...on(target, 'scan', 'exists', 'dump', 'restore', 'unlink'),
       ];
     }
     case 'restore':

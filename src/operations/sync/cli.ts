@@ -21,6 +21,7 @@ interface Flags extends ChangeFlags, SyncFlags {
   readonly rate?: number | undefined;
   readonly 'state-dir'?: string | undefined;
   readonly 'replace-target': boolean;
+  readonly 'start-over': boolean;
 }
 
 export async function runSync(
@@ -31,15 +32,19 @@ export async function runSync(
   const seeds = flags.release ? [] : seedsOf(words);
   const given = await sourceOf(flags);
   const session = await openSession(seeds, given.source[0] as Endpoint);
-  if (flags.release) return play(session, { output }, (options) => releaseSource({ ...options, ...given }));
   const { dir } = new Journal();
+  const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
+  const stateDir = ownDir ?? (dir && join(dir, 'sync'));
+  if (flags.release)
+    return play(session, { output }, (options) => releaseSource({ ...options, ...given, stateDir }));
   const request = {
     ...{ ...given, ...scopeOf(flags), seeds },
     until: flags.cutover ? 'cutover' : flags.once ? 'caught-up' : 'stopped',
     replaceTarget: flags['replace-target'],
     keysPerSecond: flags.rate,
     cutoverTimeoutMs: flags['cutover-timeout'],
-    stateDir: flags['state-dir'] ? resolve(flags['state-dir']) : dir && join(dir, 'sync'),
+    startOver: flags['start-over'],
+    stateDir,
   } as const;
   const question = flags.cutover
     ? 'Do you want to sync, then stop all writes on the source?'
@@ -52,7 +57,7 @@ export async function runSync(
     }
     for await (const event of sync({ ...options, ...request })) {
       if (event.type !== 'synced' || event.cutover === null) yield event;
-      else yield { ...event, cutover: { ...event.cutover, release: releaseCommand(given, session) } };
+      else yield { ...event, cutover: { ...event.cutover, release: releaseCommand(given, session, ownDir) } };
     }
   });
 }
@@ -60,6 +65,7 @@ export async function runSync(
 function releaseCommand(
   { source, fromMaster, tlsWords }: GivenSource,
   { sourceCredentials, client }: Session,
+  stateDir: string | undefined,
 ): string {
   const user = sourceCredentials?.username;
   const words = [
@@ -68,6 +74,7 @@ function releaseCommand(
     ...(user === undefined ? [] : ['--from-user', user]),
     ...proxyWords('--from-proxy', client.sourceProxy),
     ...tlsWords,
+    ...(stateDir === undefined ? [] : ['--state-dir', stateDir]),
   ];
   return `trib sync ${words.map(shellWord).join(' ')} --release`;
 }

@@ -9,7 +9,7 @@ export class Sync extends TribCommand {
   static override group = { name: 'data', position: 4 } as const;
   static override summary = 'Copy a live cluster or server to a cluster, and follow its changes.';
   static override description =
-    'Makes the target equal to the source while applications write to the source: values, times to live, stream groups, functions and deletions. Each side may be Redis or Valkey, and may fail over or be resharded meanwhile. The target is consistent only when it has caught up, and nothing else may write to its copies before the cutover.\n\nWithout --once or --cutover it runs until it is stopped. The same command continues, without a new full copy as long as the replication backlog of the source allows.\n\nA target that already has keys is refused. Keys that the target cannot hold are named, and the exit code is 5.';
+    'Makes the target equal to the source while applications write to the source: values, times to live, stream groups, functions and deletions. Each side may be Redis or Valkey, and may fail over or be resharded meanwhile. The target is consistent only when it has caught up.\n\nWithout --once or --cutover it runs until it is stopped. The same command continues, without a new full copy as long as the replication backlog of the source allows.\n\nA target with keys that trib cannot show to be its own copies is refused, and writes of others to the target stop the sync. A cutover is final until --release. Keys that the target cannot hold are named, and the exit code is 5.';
   static override usage = 'sync HOST:PORT --from HOST:PORT';
   static override examples = [
     '<%= config.bin %> sync 127.0.0.1:7000 --from 127.0.0.1:6379',
@@ -50,8 +50,13 @@ export class Sync extends TribCommand {
       summary: 'Overwrite the keys and functions of the target, and delete those that the source lacks.',
       helpGroup: 'SAFETY',
     }),
+    'start-over': boolean({
+      summary: 'Disregard an earlier sync or cutover to this target.',
+      helpGroup: 'SAFETY',
+      exclusive: ['release'],
+    }),
     'allow-data-loss': boolean({
-      summary: 'Also delete keys that the source has lost in a restart or failover.',
+      summary: 'Also delete keys that the source has lost, or most keys of a target that was cut over to.',
       helpGroup: 'SAFETY',
     }),
     ...syncFlags,

@@ -33,6 +33,8 @@ export interface SyncKeys extends SavedSelection {
   readonly keys: number;
   readonly functions: boolean;
   readonly replaceTarget: boolean;
+  /** Disregard an earlier sync or cutover to this target. */
+  readonly startOver?: boolean | undefined;
   /** False if the source denies PSYNC. */
   readonly readsStream: boolean;
   readonly until: (typeof syncEnds)[number];
@@ -59,6 +61,7 @@ export const syncKeysKind: StepKind<SyncKeys> = {
     ...savedSelectionFields(),
     functions: flag,
     replaceTarget: flag,
+    startOver: v.optional(flag),
     readsStream: flag,
     until: v.picklist(syncEnds),
     cutoverTimeoutMs: integer(1),

@@ -51,7 +51,7 @@ export class JobListener {
         clock: this.#clock,
         channel: jobsChannel,
         timeoutMs,
-        onMessage: (text) => this.#onQuestion(node, text),
+        onMessage: (message) => this.#onQuestion(node, String(message)),
         onLost: () => this.#listenLater(node),
       });
       this.#subscriptions.set(node.id, subscription);

@@ -124,8 +124,8 @@ async function exchange(
     clock,
     channel: answerTo,
     timeoutMs: answerTimeoutMs,
-    onMessage: (text) => {
-      const answer = parseAnswer(text);
+    onMessage: (message) => {
+      const answer = parseAnswer(String(message));
       if (answer !== undefined) answers.set(answer.job.id, answer);
       if (answers.size >= count) complete();
     },

@@ -1,76 +1,96 @@
-/** Decides whether a sync may write to its target, and from where it continues. Changes nothing. */
+/** Decides whether a sync may write to its target, as far as that needs no comparison of keys. Changes nothing. */
 
+import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { keyLines } from '../../transfer/keys-differ.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
-import { nameOfKey } from '../../transfer/live/scope.ts';
-import type { KeyName } from '../../transfer/write/entries.ts';
-import type { Progress } from './checkpoint.ts';
+import type { Scope } from '../../transfer/live/scope.ts';
+import type { Checkpoint, Cutover, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
-import { compareLibraries, librariesOn, merged } from './functions.ts';
+import { compareLibraries, foreignLibraries, librariesOn, merged, refuseLibraries } from './functions.ts';
 import { SourceLock } from './lock.ts';
-import { wasWrittenSince } from './other-writers.ts';
+import { isUnwrittenSince, wasWrittenSince } from './proof/write-counts.ts';
 
-const maxExamples = 5;
+export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
-/** "complete": the cutover that is asked for was done before. */
-export type Start = 'new' | 'continued' | 'complete';
+export type Request = Pick<SyncKeys, 'until' | 'replaceTarget' | 'startOver' | 'functions'>;
 
-/** Throws a TribError ("unsafe") if the target has keys or functions that the sync would destroy. */
-export async function admit(
-  request: Pick<SyncKeys, 'until' | 'replaceTarget' | 'functions'>,
-  ends: Ends,
-  saved: Progress | undefined,
-): Promise<Start> {
-  const isCutOver = saved?.cutover === 'done';
-  if (saved !== undefined && !isCutOver && !(await wasWrittenSince(saved.writes ?? [], ends.target)))
-    return 'continued';
-  const present = await someKeys(ends);
-  // Even with --replace-target: a script that runs twice must not undo what applications have written since.
-  if (isCutOver && present.length > 0 && (await isStillLocked(saved, ends))) {
-    if (request.until === 'cutover') return 'complete';
-    throw new TribError(
-      'unsafe',
-      'The cutover to this target is complete, so applications may be writing to it.',
-      {
-        hint: 'To start again, first run the command with --release.',
-      },
-    );
+export interface Admission {
+  /**
+   * "complete": the cutover that is asked for was done before. "new": the target has no keys. "continued": nobody has
+   * written to it since the last run. "doubtful": its keys must be inspected.
+   */
+  readonly start: 'complete' | 'new' | 'continued' | 'doubtful';
+  /** The progress from which the sync may continue. */
+  readonly saved: Progress | undefined;
+  /** The cutovers from this source that are in force. */
+  readonly final: readonly Cutover[];
+  /** The function libraries that `replaceTarget` gives up. */
+  readonly libraries: readonly string[];
+}
+
+/** Throws a TribError ("unsafe") after a cutover, and for functions that the sync would destroy. */
+export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint): Promise<Admission> {
+  const { source, target, scope } = ends;
+  const final: Cutover[] = [];
+  for (const cutover of checkpoint.cutovers) if (await isInForce(cutover, source)) final.push(cutover);
+  const isEmpty = !(await hasKeys(target, scope));
+  const same = request.startOver ? [] : final.filter((cutover) => scope.isSameAs(cutover.scope.selection));
+  if (same.length > 0) {
+    const isComplete =
+      request.until === 'cutover' &&
+      same.some((cutover) => cutover.source === 'same') &&
+      (await new SourceLock(source).holds()) &&
+      !(isEmpty && (await hasKeys(source, scope)));
+    if (!isComplete) throw cutoverIsFinal();
+    return { start: 'complete', saved: undefined, final, libraries: [] };
   }
-  if (request.replaceTarget) return 'new';
-  if (present.length > 0) {
-    const since = isCutOver
-      ? 'Applications may have written to the target since its cutover'
-      : 'Another client has written to the target since the last sync';
-    const heading =
-      saved === undefined ? 'The target already has keys. The sync would' : `${since}. A new sync would`;
-    const examples = keyLines(present.map(nameOfKey));
-    const keep = saved === undefined ? ' To keep these keys, limit the sync to others with --match.' : '';
-    throw new TribError('unsafe', [`${heading} overwrite or delete, among others:`, ...examples].join('\n'), {
-      hint: `Nothing was changed.${keep} To give up the data of the target, add --replace-target.`,
-    });
-  }
-  const differences = request.functions
-    ? await compareLibraries(merged(await librariesOn(ends.source)), ends)
-    : [];
-  const names = new Set(differences.flatMap(({ kind, name }) => (kind === 'missing' ? [] : [name])));
-  if (names.size === 0) return 'new';
-  throw new TribError(
+  const found = request.startOver || checkpoint.found?.cutover === 'done' ? undefined : checkpoint.found;
+  const isUnwritten = found !== undefined && (await isUnwrittenSince(found.writes ?? [], target));
+  const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint.found) : [];
+  if (!request.replaceTarget) refuseLibraries(libraries);
+  if (isUnwritten) return { start: 'continued', saved: found, final, libraries };
+  return { start: isEmpty ? 'new' : 'doubtful', saved: isEmpty ? undefined : found, final, libraries };
+}
+
+/** Whatever the flags: a script that runs twice must not undo what applications have written since. */
+export function cutoverIsFinal(keys = 'this target'): TribError {
+  return new TribError(
     'unsafe',
-    `The target has function libraries that the sync would replace or delete: ${[...names].join(', ')}.`,
-    { hint: 'Nothing was changed. To keep them, add --no-functions. To give them up, add --replace-target.' },
+    `The cutover to ${keys} is complete, so applications may be writing to it.`,
+    {
+      hint: 'Nothing was changed. If they are back on the source, run the command with --release first. For a new start, add --start-over.',
+    },
   );
 }
 
-async function someKeys({ target, scope }: Ends): Promise<KeyName[]> {
-  const lister = new KeyLister(target, scope);
-  for (let names = await lister.next(); names !== undefined; names = await lister.next())
-    if (names.length > 0) return names.slice(0, maxExamples);
-  return [];
+/** A restart ends the lock too, so only the process that was locked can show a release from another machine. */
+async function isInForce(
+  { source: relation, isReleased, writes }: Cutover,
+  source: DataSet,
+): Promise<boolean> {
+  if (relation === 'other' || isReleased) return false;
+  for (const shard of source.shards) {
+    if (!writes.some(({ master }) => master.startsWith(`${shard.info.get('run_id')} `))) continue;
+    const settings = await askSettings(source.pool.at(shard), lockSettings);
+    if (settings !== undefined && !isLocked(settings)) return false;
+  }
+  // It may have been released, and locked again by a cutover to another target.
+  return !(await wasWrittenSince(writes, source));
 }
 
-/** The source may have been released, and locked again by a cutover to another target. */
-async function isStillLocked({ writes = [] }: Progress, { source }: Ends): Promise<boolean> {
-  return (await new SourceLock(source).holds()) && !(await wasWrittenSince(writes, source));
+async function hasKeys(data: DataSet, scope: Scope): Promise<boolean> {
+  const lister = new KeyLister(data, scope);
+  for (let names = await lister.next(); names !== undefined; names = await lister.next())
+    if (names.length > 0) return true;
+  return false;
+}
+
+async function librariesToGiveUp(ends: Ends, saved: Progress | undefined): Promise<string[]> {
+  // Earlier versions did not record their libraries.
+  if (saved !== undefined && saved.libraries === undefined) return [];
+  const differences = await compareLibraries(merged(await librariesOn(ends.source)), ends);
+  return foreignLibraries(differences, new Set(saved?.libraries));
 }

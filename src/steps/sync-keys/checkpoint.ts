@@ -1,8 +1,6 @@
-/**
- * Keeps the progress of a sync in a file, so that the same command continues after a crash. The file also records
- * that the keys on the target are copies, which the sync may overwrite and delete.
- */
+/** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
 
+import { type SavedUsage, schemaOfUsage } from './usage.ts';
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -13,11 +11,14 @@ import { integer, tryParseJson } from '../../core/schema.ts';
 import { savedSelection, savedSelectionFields } from '../../core/selection.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
+import { Scope } from '../../transfer/live/scope.ts';
 import type { Position } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
-import type { Ends } from './ends.ts';
-import type { WriteCount } from './other-writers.ts';
-import { type SavedUsage, schemaOfUsage } from './usage.ts';
+import type { Ends, SourceAddress } from './ends.ts';
+import type { LedgerState } from './proof/ledger.ts';
+import type { EditCounts, WriteCount } from './proof/write-counts.ts';
 
 const CHECKPOINT_VERSION = 1;
 
@@ -48,6 +49,25 @@ export interface Progress {
   readonly cutover?: 'begun' | 'done' | undefined;
   /** At the end of the run: of the target, or after a cutover of the source. */
   readonly writes?: readonly WriteCount[] | undefined;
+  /** Files of earlier versions lack the rest. */
+  readonly ledger?: LedgerState | undefined;
+  readonly edits?: EditCounts | undefined;
+  /** Slots in which the target has lost writes that are not repeated yet. */
+  readonly lost?: readonly SlotRange[] | undefined;
+  /** Digests of the function libraries that the sync may replace. */
+  readonly libraries?: readonly string[] | undefined;
+}
+
+/** A complete cutover to the target, from any source. */
+export interface Cutover {
+  readonly scope: Scope;
+  /** "address": another process answers there, as after a restart. */
+  readonly source: 'same' | 'address' | 'other';
+  readonly isReleased: boolean;
+  /** Of its source, at the end. */
+  readonly writes: readonly WriteCount[];
+  /** Throws the system's error. */
+  release(): void;
 }
 
 function schemaOfFile() {
@@ -69,33 +89,62 @@ function schemaOfFile() {
     }),
     writes: v.optional(v.array(v.object({ master: v.string(), calls: integer() }))),
     cutover: v.optional(v.picklist(['begun', 'done'])),
+    addresses: v.optional(v.array(v.string())),
+    released: v.optional(v.boolean()),
+    ledger: v.optional(
+      v.object({
+        name: v.pipe(v.string(), v.regex(/^[0-9a-f]+$/)),
+        round: integer(),
+        unconfirmed: v.array(integer()),
+      }),
+    ),
+    edits: v.optional(
+      v.object({ nodes: v.array(v.object({ runId: v.string(), calls: integer() })), own: integer() }),
+    ),
+    lost: v.optional(slots),
+    libraries: v.optional(v.array(v.string())),
   });
+}
+
+type Saved = v.InferOutput<ReturnType<typeof schemaOfFile>> & { readonly name: string };
+
+export interface StatePlace extends SourceAddress {
+  /** Without it, nothing is kept. */
+  readonly stateDir?: string | undefined;
 }
 
 export class Checkpoint {
   readonly dir: string | undefined;
   readonly #ends: Ends;
   readonly #name: string;
+  readonly #addresses: readonly string[];
   #text = '';
   /** What an earlier run for the same source, target and keys has saved. */
   readonly found: Progress | undefined;
+  readonly cutovers: readonly Cutover[];
+  /** Files that may be about this target, but cannot be read. */
+  readonly unreadable: readonly string[];
 
-  /** Without `dir`, nothing is kept. */
-  constructor(dir: string | undefined, ends: Ends) {
+  constructor(place: StatePlace, ends: Ends) {
     const { source, target, scope } = ends;
+    const dir = place.stateDir;
     this.dir = dir;
     this.#ends = ends;
-    const own = readAll(dir).find(
-      (saved) =>
-        scope.isSameAs(saved) &&
-        // Earlier versions named a single server by its address, so only its stream identifies it.
-        [...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) =>
-          source.layout.names.includes(name),
-        ) &&
-        saved.target.some((name) => target.layout.names.includes(name)),
-    );
+    this.#addresses = addressesOf(place, source);
+    const { all, unreadable } = readAll(dir);
+    const ofTarget = all.filter((saved) => saved.target.some((name) => target.layout.names.includes(name)));
+    const relation = (saved: Saved) => relationTo(saved, source.layout.names, this.#addresses);
+    const own = ofTarget.find((saved) => scope.isSameAs(saved) && relation(saved) === 'same');
     this.found = own;
     this.#name = own?.name ?? `${systemRandom.hex(16)}.json`;
+    this.unreadable = unreadable;
+    this.cutovers = ofTarget
+      .filter(({ cutover }) => cutover === 'done')
+      .map((saved) => ({
+        ...{ scope: new Scope(saved), source: relation(saved), writes: saved.writes ?? [] },
+        isReleased: saved.released === true,
+        release: () => markReleased(dir as string, saved),
+      }));
   }
 
   /** Throws the system's error. */
@@ -104,15 +153,14 @@ export class Checkpoint {
     const { source, target, scope } = this.#ends;
     const text = JSON.stringify({
       ...{ version: CHECKPOINT_VERSION, source: source.layout.names, target: target.layout.names },
-      ...{ ...savedSelection(scope.selection), ...progress },
+      ...{ ...savedSelection(scope.selection), addresses: this.#addresses, ...progress },
     });
     if (text === this.#text) return;
     if (this.#text === '') makeFolder(this.dir);
     const file = join(this.dir, this.#name);
     try {
       // Waiting for the disk many times a second would cost more than the full copy after a power cut.
-      writeFileSync(`${file}.part`, text, { mode: 0o600, flush: progress.cutover === 'done' });
-      renameSync(`${file}.part`, file);
+      replaceFile(file, text, progress.cutover === 'done');
       this.#text = text;
     } catch (error) {
       // An outdated file could let a later run overwrite a target that is in use by then.
@@ -123,18 +171,56 @@ export class Checkpoint {
   }
 }
 
-function readAll(dir: string | undefined) {
-  if (dir === undefined) return [];
+/** Lets syncs write again to the targets of a source with these `names`, or at its address. Throws the system's error. */
+export function releaseCutovers(place: StatePlace, names: readonly string[]): void {
+  const addresses = addressesOf(place, undefined);
+  for (const saved of readAll(place.stateDir).all)
+    if (saved.cutover === 'done' && relationTo(saved, names, addresses) !== 'other')
+      markReleased(place.stateDir as string, saved);
+}
+
+function addressesOf({ source, fromMaster }: SourceAddress, data: DataSet | undefined): string[] {
+  const given = (address: Address): string => [formatAddress(address), fromMaster ?? []].flat().join(' ');
+  return [
+    ...new Set([...source.map(given), ...(data?.shards ?? []).map(({ address }) => formatAddress(address))]),
+  ];
+}
+
+function relationTo(saved: Saved, names: readonly string[], addresses: readonly string[]): Cutover['source'] {
+  // Earlier versions named a single server by its address, so only its stream identifies it.
+  if ([...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) => names.includes(name)))
+    return 'same';
+  return (saved.addresses ?? saved.source).some((name) => addresses.includes(name)) ? 'address' : 'other';
+}
+
+function markReleased(dir: string, { name, ...saved }: Saved): void {
+  if (saved.released !== true)
+    replaceFile(join(dir, name), JSON.stringify({ ...saved, released: true }), true);
+}
+
+function replaceFile(file: string, text: string, flush: boolean): void {
+  writeFileSync(`${file}.part`, text, { mode: 0o600, flush });
+  renameSync(`${file}.part`, file);
+}
+
+function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unreadable: string[] } {
+  const [all, unreadable] = [[] as Saved[], [] as string[]];
+  if (dir === undefined) return { all, unreadable };
   const schema = schemaOfFile();
+  for (const name of unlessSystemError(() => readdirSync(dir)) ?? []) {
+    if (!name.endsWith('.json')) continue;
+    const saved = unlessSystemError(() => tryParseJson(readFileSync(join(dir, name), 'utf8'), schema));
+    if (saved === undefined) unreadable.push(join(dir, name));
+    else all.push({ ...saved, name });
+  }
+  return { all, unreadable };
+}
+
+function unlessSystemError<T>(read: () => T): T | undefined {
   try {
-    return readdirSync(dir)
-      .filter((name) => name.endsWith('.json'))
-      .flatMap((name) => {
-        const saved = tryParseJson(readFileSync(join(dir, name), 'utf8'), schema);
-        return saved === undefined ? [] : [{ ...saved, name }];
-      });
+    return read();
   } catch (error) {
     expectSystemError(error);
-    return [];
+    return undefined;
   }
 }

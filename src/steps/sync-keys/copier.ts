@@ -11,7 +11,14 @@ import { isOutOfMemory, isUnknownCommand } from '../../protocol/text/server-repl
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
-import { accepted, portionsOf, readKeys, type SizedKey, sizesOf } from '../../transfer/live/read-keys.ts';
+import {
+  accepted,
+  maxDumpBytes,
+  portionsOf,
+  readKeys,
+  type SizedKey,
+  sizesOf,
+} from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import {
   absent,
@@ -26,6 +33,8 @@ import type { Write } from './feed.ts';
 import { copyInParts } from './in-parts.ts';
 import { type Copy, type LargeKeys, largeKeyBytes } from './large-keys.ts';
 import type { Obstacles } from './obstacles.ts';
+import type { OwnCopies } from './proof/own-copies.ts';
+import { stateOf } from './proof/verdict.ts';
 import type { Target } from './target.ts';
 
 export interface CopierParts {
@@ -33,15 +42,20 @@ export interface CopierParts {
   readonly target: Target;
   readonly large: LargeKeys;
   readonly obstacles: Obstacles;
-  /** Called between reading values and writing them. */
+  readonly copies: OwnCopies;
+  /** Called between recording values and writing them. */
   readonly beforeWrite: () => void;
+}
+
+/** What is to be executed for a key on the target. */
+interface Commands extends KeyName {
+  readonly commands: readonly Command[];
+  readonly mayExpire: boolean;
 }
 
 const keysAtOnce = 1000;
 /** A server reads so few commands at once, and executes them without writes of others in between. */
 const largeKeysAtOnce = 32;
-/** A larger collection would block its master for too long, and take too much memory here. */
-export const maxDumpBytes = 32_000_000;
 /** A key whose copy takes longer than `slowCopyMs` gets at most a fifth of the time. */
 const slowCopyMs = 50;
 const restPerCopy = 4;
@@ -61,8 +75,10 @@ export class Copier {
     const { source, target, obstacles } = parts;
     this.#parts = parts;
     this.#context = context;
-    const onUnreadable = (entry: Entry, reply: string): void =>
+    const onUnreadable = (entry: Entry, reply: string): void => {
+      parts.copies.ledger.record(entry, stateOf(absent(entry)));
       obstacles.add(entry, `The target cannot read the value, perhaps for want of a module (${reply})`);
+    };
     this.#writer = new KeyWriter(
       {
         router: target.data.router,
@@ -106,10 +122,10 @@ export class Copier {
 
   /** Queues values. Returns the keys that are too large for RESTORE. Throws a TribError, or Interrupted. */
   async write(entries: readonly Entry[]): Promise<SizedKey[]> {
-    const { source, target, obstacles } = this.#parts;
-    this.#beginWrite();
+    const { source, target, obstacles, copies } = this.#parts;
     const { nowMs } = source;
     const oversized: SizedKey[] = [];
+    const writable: Entry[] = [];
     for (const given of entries) {
       obstacles.remove(given);
       if (given.db !== 0 && !(await target.hasDatabase(given.db))) {
@@ -119,8 +135,11 @@ export class Copier {
       const entry = this.#converted(given, nowMs);
       const bytes = bytesOf(entry);
       if (bytes > target.maxPayloadBytes) oversized.push({ db: entry.db, key: entry.key, bytes });
-      else if (!this.#writer.add(entry)) await this.#writer.drain();
+      else writable.push(entry);
     }
+    await copies.beforeWriting(writable);
+    this.#beginWrite();
+    for (const entry of writable) if (!this.#writer.add(entry)) await this.#writer.drain();
     return oversized;
   }
 
@@ -219,7 +238,7 @@ export class Copier {
       await pace?.untilContinued(signal);
       if (commands.flat().some((arg) => Buffer.isBuffer(arg) && arg.length > target.maxPayloadBytes))
         throw new TribError('unsafe', tooLarge);
-      const [answer] = (await this.#execute([{ ...name, commands }])) as [Answer];
+      const [answer] = (await this.#execute([{ ...name, commands, mayExpire: true }])) as [Answer];
       const { message = '' } = answer.replies.find((reply) => reply instanceof ReplyError) ?? {};
       if (isOutOfMemory(message))
         throw outOfMemory(answer.moment.address, `it refused the key ${nameOfKey(name)}.`);
@@ -246,7 +265,7 @@ export class Copier {
     const fits = ({ args }: Write): boolean =>
       args.reduce((sum, { length }) => sum + length, 0) <= target.maxPayloadBytes;
     const left: KeyName[] = [];
-    const repeated: (KeyName & { commands: Command[] })[] = [];
+    const repeated: Commands[] = [];
     for (const name of names) {
       const writes = large.takeWrites(name, isOnlyDatabase, nowMs);
       if (writes?.every(fits)) {
@@ -254,6 +273,7 @@ export class Copier {
         const commands = [['EXISTS', name.key], ...writes.map(({ args }) => args)];
         repeated.push({
           ...name,
+          mayExpire: large.lastCopy(name)?.copy?.expireAtMs !== -1,
           commands: commands.map((args) => args.map((arg) => Buffer.from(arg, 'latin1'))),
         });
       } else left.push(name);
@@ -277,7 +297,11 @@ export class Copier {
   }
 
   /** For keys of one master and database. */
-  #execute(requests: readonly (KeyName & { readonly commands: readonly Command[] })[]): Promise<Answer[]> {
+  async #execute(requests: readonly Commands[]): Promise<Answer[]> {
+    const isEdit = ([name]: Command): boolean => !/^(exists|unlink)$/i.test(String(name));
+    await this.#parts.copies.beforeEditing(
+      requests.map((request) => ({ ...request, commands: request.commands.filter(isEdit).length })),
+    );
     this.#beginWrite();
     const first = requests[0] as KeyName;
     const transmit = (): Promise<Answer[]> =>

@@ -125,7 +125,7 @@ export function targetAheadMs({ source, target }: Ends): number {
 /** By the numbers that the source uses. */
 function keysByDatabase({ source }: Ends): Map<number, number> {
   const counts = new Map<number, number>();
-  for (const { database, keys } of source.shards.flatMap(({ info }) => infoDatabases(info)))
+  for (const { database, keys } of source.realDatabases)
     if (keys > 0) counts.set(database, (counts.get(database) ?? 0) + keys);
   return counts;
 }

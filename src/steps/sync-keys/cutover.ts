@@ -46,6 +46,7 @@ export async function cutOver(
   const uncopied = await checkKeys(syncer.ends, retry);
   refuseMasters(await retry(() => lock.prepare()));
   syncer.stopWaitingForReplicas();
+  syncer.copies.doubtUnwatched();
   for (let rounds = 0; rounds < maxRounds; rounds++) {
     await syncer.catchUp();
     if (clock.monotonicMs() - syncer.syncedMs < shortRoundMs) break;

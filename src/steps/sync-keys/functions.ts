@@ -1,5 +1,6 @@
 /** Compares the function libraries of a source with those of each master of a target, and makes them equal. */
 
+import { createHash } from 'node:crypto';
 import { ConnectionLost, ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { TribError } from '../../core/errors.ts';
@@ -16,6 +17,8 @@ export interface LibraryDifference {
   readonly name: string;
   readonly node: Peer;
   readonly kind: 'missing' | 'extra' | 'code';
+  /** On that master. */
+  readonly code: string | undefined;
 }
 
 /** For each shard. Throws a TribError. */
@@ -43,18 +46,53 @@ export async function compareLibraries(
   const all = await librariesOn(target);
   return shards.flatMap((node, index) => {
     const present = all[index] as Libraries;
-    const names = new Set([...(!scope.hasPatterns ? present.keys() : []), ...wanted.keys()]);
+    const names = new Set([...(scope.hasPatterns ? [] : present.keys()), ...wanted.keys()]);
     return [...names]
       .filter((name) => wanted.get(name) !== present.get(name))
       .map((name): LibraryDifference => {
-        if (!wanted.has(name)) return { name, node, kind: 'extra' };
-        return { name, node, kind: present.has(name) ? 'code' : 'missing' };
+        const code = present.get(name);
+        if (!wanted.has(name)) return { name, node, kind: 'extra', code };
+        return { name, node, kind: code === undefined ? 'missing' : 'code', code };
       });
   });
 }
 
-/** Returns a sentence for each library that it cannot copy. Throws a TribError. */
-export async function copyLibraries(ends: Ends): Promise<string[]> {
+export function digestsOf(all: readonly Libraries[]): string[] {
+  return all.flatMap((libraries) => [...libraries.values()].map(digestOf));
+}
+
+function digestOf(code: string): string {
+  return createHash('sha256').update(code, 'latin1').digest('hex').slice(0, 16);
+}
+
+/** The names of the libraries that would be replaced or deleted, and whose digests are not among the `own`. */
+export function foreignLibraries(
+  differences: readonly LibraryDifference[],
+  own: ReadonlySet<string>,
+): string[] {
+  const foreign = differences.filter(({ code }) => code !== undefined && !own.has(digestOf(code)));
+  return [...new Set(foreign.map(({ name }) => name))];
+}
+
+/** Throws a TribError ("unsafe") if there are any. */
+export function refuseLibraries(names: readonly string[]): void {
+  if (names.length === 0) return;
+  throw new TribError(
+    'unsafe',
+    `The target has function libraries that the sync would replace or delete: ${names.join(', ')}.`,
+    { hint: 'To keep them, add --no-functions. To give them up, add --replace-target.' },
+  );
+}
+
+/**
+ * Adds the libraries of the source to `own` before it calls `beforeWrite`. Returns a sentence for each library that it
+ * cannot copy. Throws a TribError.
+ */
+export async function copyLibraries(
+  ends: Ends,
+  own: Set<string>,
+  beforeWrite: () => void,
+): Promise<string[]> {
   const all = await librariesOn(ends.source);
   const wanted = merged(all);
   const problems = new Map<string, string>();
@@ -62,6 +100,9 @@ export async function copyLibraries(ends: Ends): Promise<string[]> {
     if (code !== wanted.get(name))
       problems.set(name, `The function library ${name} differs between the masters of the source.`);
   const differences = await compareLibraries(wanted, ends);
+  for (const digest of digestsOf(all)) own.add(digest);
+  refuseLibraries(foreignLibraries(differences, own));
+  beforeWrite();
   // A function may have moved to another library, and two libraries cannot have one name at the same time.
   const commands = [
     ...differences

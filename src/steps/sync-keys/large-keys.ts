@@ -59,7 +59,7 @@ export class LargeKeys {
   }
 
   /** When the last copy of a key began and ended. */
-  lastCopy(name: KeyName): Pick<Tracked, 'startMs' | 'endMs' | 'isTorn'> | undefined {
+  lastCopy(name: KeyName): Pick<Tracked, 'startMs' | 'endMs' | 'isTorn' | 'copy'> | undefined {
     return this.#find(name);
   }
 

@@ -11,14 +11,17 @@ import type { StepContext } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { Scope } from '../../transfer/live/scope.ts';
-import { admit } from './admit.ts';
+import { admit, continuing } from './admit.ts';
 import { audit, countDifference } from './audit.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { cutOver, giveUp } from './cutover.ts';
 import { type Ends, withEnds } from './ends.ts';
+import type { Inspection } from './inspect.ts';
 import { SourceLock } from './lock.ts';
+import { Watch } from './proof/watch.ts';
 import { Syncer } from './syncer.ts';
 import { warnOfUsage } from './watch-usage.ts';
+import { needsInspection, takeOver } from './take-over.ts';
 
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;
@@ -32,9 +35,22 @@ export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' |
   const target = step.masters.map(({ address }) => address);
   return withEnds({ ...step, target, scope: new Scope(step) }, context, async (ends) => {
     refuseOtherSource(step, ends);
-    const checkpoint = new Checkpoint(step.stateDir, ends);
-    const start = await patiently(context, target[0] as Address, () => admit(step, ends, checkpoint.found));
-    if (start !== 'complete') return new Sync(step, ends, checkpoint, start === 'continued', context).run();
+    const checkpoint = new Checkpoint(step, ends);
+    const watch = new Watch(ends.target, ends.scope);
+    try {
+      const admission = await patiently(context, target[0] as Address, async () => {
+        // What happens before the watch begins is a matter of the admission.
+        await ends.target.look();
+        await watch.catchUp();
+        watch.gaps.clear();
+        return admit(step, ends, checkpoint);
+      });
+      const request = { ...step, allowDataLoss: context.allowDataLoss };
+      if (admission.start !== 'complete')
+        return await new Sync(step, { request, ends, checkpoint, admission }, watch, context).run();
+    } finally {
+      watch.close();
+    }
     context.emit({ type: 'synced', written: 0, deleted: 0, isContinued: true, cutover: { stoppedMs: null } });
     return 'already';
   });
@@ -52,20 +68,18 @@ class Sync {
   readonly #step: SyncKeys;
   readonly #context: StepContext;
   readonly #syncer: Syncer;
-  readonly #isContinued: boolean;
+  readonly #inspection: Inspection;
+  readonly #watch: Watch;
   readonly #ended = new AbortController();
+  #isContinued = false;
+  #isInspecting = false;
   #written = 0;
   #phase: SyncProgress['phase'] = 'copying';
 
-  constructor(
-    step: SyncKeys,
-    ends: Ends,
-    checkpoint: Checkpoint,
-    isContinued: boolean,
-    context: StepContext,
-  ) {
+  constructor(step: SyncKeys, inspection: Inspection, watch: Watch, context: StepContext) {
     this.#step = step;
-    this.#isContinued = isContinued;
+    this.#inspection = inspection;
+    this.#watch = watch;
     this.#context = {
       ...context,
       signal: AbortSignal.any([
@@ -80,13 +94,8 @@ class Sync {
     };
     // Each snapshot and each wait for the pace listens to it.
     setMaxListeners(0, this.#context.signal as AbortSignal);
-    this.#syncer = new Syncer(
-      step,
-      ends,
-      checkpoint,
-      isContinued ? checkpoint.found : undefined,
-      this.#context,
-    );
+    const { ends, checkpoint, admission } = inspection;
+    this.#syncer = new Syncer(step, ends, checkpoint, admission.saved, this.#context);
   }
 
   async run(): Promise<'done'> {
@@ -101,9 +110,11 @@ class Sync {
           severity: 'warning',
           message: await giveUp(new SourceLock(syncer.ends.source), syncer),
         });
+      await this.#takeOver();
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();
+      if (this.#step.until === 'caught-up') await this.#checkTarget();
       const cutover = this.#step.until === 'cutover' ? { stoppedMs: await this.#cutOver() } : null;
       emit({
         type: 'synced',
@@ -122,6 +133,29 @@ class Sync {
     }
   }
 
+  async #takeOver(): Promise<void> {
+    const { emit } = this.#context;
+    const { refusal } = this.#watch;
+    if (refusal !== undefined) {
+      const message = `trib cannot watch the target for writes of others, so it compares keys instead, which is slower and can miss the last moments. ${refusal}`;
+      emit({ type: 'note', severity: 'warning', message });
+    }
+    this.#isInspecting = needsInspection(this.#inspection.admission);
+    if (this.#isInspecting) this.#report();
+    const taken = await takeOver(this.#inspection, this.#context);
+    this.#isInspecting = false;
+    this.#isContinued = taken.isContinued;
+    this.#syncer.begin(taken, this.#watch);
+    if (taken.isContinued && this.#step.readsStream)
+      emit({ type: 'note', severity: 'note', message: continuing });
+  }
+
+  /** Success must not be reported over the writes of others. */
+  async #checkTarget(): Promise<void> {
+    this.#syncer.copies.doubtUnwatched();
+    await this.#syncer.checkTarget();
+  }
+
   async #copy(): Promise<void> {
     await this.#syncer.catchUp();
     // The writes during the copy.
@@ -133,10 +167,9 @@ class Sync {
   }
 
   async #audit(): Promise<void> {
-    const { replaceTarget, readsStream } = this.#step;
     // A target that may evict keys is not expected to have them all.
     if (this.#context.guards.all.some(({ evictedKeys }) => evictedKeys > 0)) return;
-    await audit(this.#syncer, replaceTarget || !readsStream, this.#context);
+    await audit(this.#syncer, this.#context);
   }
 
   async #follow(): Promise<never> {
@@ -172,11 +205,11 @@ class Sync {
     const { syncedMs, deleted, changes, obstacles, ends } = this.#syncer;
     const { scope, source } = ends;
     const lagMs = Number.isFinite(syncedMs) ? Math.round(this.#context.clock.monotonicMs() - syncedMs) : null;
-    const isFirstCopy =
-      this.#phase === 'copying' && !this.#isContinued && !this.#syncer.ends.scope.hasPatterns;
+    const isComparing = this.#isInspecting || this.#syncer.isComparing;
+    const isFirstCopy = this.#phase === 'copying' && !this.#isContinued && !scope.hasPatterns;
     this.#context.emit({
       type: 'sync-progress',
-      phase: lagMs === null ? 'copying' : this.#phase,
+      phase: isComparing ? 'comparing' : lagMs === null ? 'copying' : this.#phase,
       written: this.#written,
       deleted,
       onSource: isSourceKnown && !scope.hasPatterns ? scope.countIn(source.shards) : null,

@@ -8,16 +8,17 @@ import { readSnapshot, type Snapshot } from '../../client/snapshot.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
-import { rdbTypes } from '../../protocol/rdb/objects.ts';
+import { isStream } from '../../protocol/rdb/fingerprint.ts';
 import { type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { maxDumpBytes } from '../../transfer/live/read-keys.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
-import { type Copier, maxDumpBytes } from './copier.ts';
+import type { Copier } from './copier.ts';
 import type { Ends } from './ends.ts';
 import type { Feeds } from './feeds.ts';
 import type { LargeKeys } from './large-keys.ts';
@@ -28,7 +29,6 @@ const shardsAtOnce = 6;
 const silenceMs = 20_000;
 /** What a key of a snapshot costs a host. trib cannot measure that: it sends no request for it. */
 const cost = { keyMs: 0.005, bytesPerMs: 200_000 };
-const streamTypes = new Set([...rdbTypes].flatMap(([type, { name }]) => (name === 'stream' ? [type] : [])));
 
 export interface Snapshotting extends Ends {
   readonly feeds: Feeds | undefined;
@@ -70,7 +70,7 @@ async function copyShard(shard: Shard, node: Peer, slots: SlotSet, parts: Snapsh
       const key = scope.fromSource(found);
       if (key === undefined || !slots.has(keySlot(key.key))) continue;
       // Masters do not replicate all of a consumer group: some delivery counts and read counters differ.
-      (isReplica && streamTypes.has(key.object.type) ? fromMaster : entries).push(key);
+      (isReplica && isStream(key.object) ? fromMaster : entries).push(key);
     }
     if (!isReplica) await giveWay(keys, node, parts);
     await context.pace?.pass(entries.length, context.signal);

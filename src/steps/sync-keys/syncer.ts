@@ -6,8 +6,9 @@
  * stream. The checkpoint satisfies it too.
  */
 
-import { delay } from '../../core/clock.ts';
+import { delay, within } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
 import { escapeControls } from '../../core/escape.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
@@ -28,14 +29,20 @@ import { Feeds } from './feeds.ts';
 import { copyLibraries } from './functions.ts';
 import { LargeKeys } from './large-keys.ts';
 import { Obstacles } from './obstacles.ts';
-import { countWrites, type WriteCount } from './other-writers.ts';
 import { Pass } from './pass.ts';
+import { removeLedger } from './proof/ledger.ts';
+import { OwnCopies } from './proof/own-copies.ts';
+import type { Watch } from './proof/watch.ts';
+import { countWrites, type WriteCount } from './proof/write-counts.ts';
+import type { TakenOver } from './take-over.ts';
 import { Target } from './target.ts';
 import type { Usage } from './usage.ts';
 import { followUsage } from './watch-usage.ts';
 
 const never = Number.NEGATIVE_INFINITY;
 const deferredPauseMs = 20;
+/** For the evidence that spares the next run a comparison. */
+const endMs = 3000;
 
 export class Syncer {
   readonly ends: Ends;
@@ -52,6 +59,9 @@ export class Syncer {
   readonly #warnings = new Set<string>();
   /** Every database that was seen in use on the source. */
   readonly #databases = new Set<number>();
+  readonly #saved: Progress | undefined;
+  #copies: OwnCopies | undefined;
+  #libraries = new Set<string>();
   #pass: Pass | undefined;
   #leftKeys: readonly KeyName[];
   #cutover: Progress['cutover'];
@@ -63,7 +73,7 @@ export class Syncer {
   /** Called with the keys that a round has copied because they had changed. */
   onCopied: (names: readonly KeyName[]) => void = () => {};
 
-  /** `saved`: the progress from which to continue. */
+  /** Reads the streams from the `saved` progress on. Call `begin` before the first round. */
   constructor(
     step: SyncKeys,
     ends: Ends,
@@ -75,6 +85,7 @@ export class Syncer {
     this.#step = step;
     this.#context = context;
     this.#checkpoint = checkpoint;
+    this.#saved = saved;
     this.#cutover = saved?.cutover;
     this.#target = new Target(ends.target, saved?.marks ?? [], context);
     const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
@@ -94,6 +105,24 @@ export class Syncer {
       data.beforeBatch = (master, commands) =>
         this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
     ends.source.onRead = (position) => this.#feeds?.noteRead(position);
+  }
+
+  /** Until now, nothing is saved: the target may have data of others. */
+  begin({ isContinued, ledger, libraries }: TakenOver, watch: Watch): void {
+    const { ends, obstacles } = this;
+    this.#copies = new OwnCopies({ ends, watch, ledger, target: this.#target, obstacles }, this.#context);
+    this.#copies.lost.addAll(SlotSet.fromRanges(this.#saved?.lost ?? []));
+    this.#libraries = new Set(libraries);
+    if (!isContinued && this.#saved !== undefined) this.#onGap(SlotSet.fromRanges(allSlots), undefined);
+  }
+
+  get copies(): OwnCopies {
+    return this.#copies as OwnCopies;
+  }
+
+  /** True while slots of the target are searched for writes of others. */
+  get isComparing(): boolean {
+    return this.#copies?.hasGaps === true;
   }
 
   /** True while whole slots are being copied or compared. */
@@ -145,24 +174,53 @@ export class Syncer {
     this.#save();
   }
 
+  /** Throws a TribError ("unsafe") if others have written to the target by now. */
+  checkTarget(): Promise<void> {
+    return patiently(this.#context, this.#step.source[0] as Address, () => this.#checkTarget(true));
+  }
+
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
-    const { source, target, scope } = this.ends;
-    if (this.#cutover === 'done') this.#save(await countWrites(source));
-    // With a pattern, others may write to the target. After a cutover that ran out of time, a round may still do so.
-    else if (!scope.hasPatterns && !this.isUrgent) this.#save(await countWrites(target));
+    if (this.#copies === undefined) return;
+    if (this.#cutover === 'done') {
+      this.#save(await countWrites(this.ends.source));
+      removeLedger(this.#checkpoint.dir, this.copies.ledger.state);
+    }
+    // After a cutover that ran out of time, a round may still write.
+    else if (!this.isUrgent && !this.copies.hasGaps)
+      this.#save(await within(this.#context.clock, endMs, this.#countOwnWrites().catch(leaveToNextRun)));
   }
 
   close(): void {
     this.#feeds?.close();
   }
 
+  /** Undefined if they may include writes of others. */
+  async #countOwnWrites(): Promise<WriteCount[] | undefined> {
+    const { copies } = this;
+    const deadlineMs = this.#context.clock.monotonicMs() + endMs / 2;
+    copies.edited.end();
+    for (;;) {
+      const writes = await countWrites(this.ends.target);
+      await this.#checkTarget(false);
+      if (!copies.isWatched) return undefined;
+      if (copies.edited.isEmpty || this.#context.clock.monotonicMs() > deadlineMs) return writes;
+    }
+  }
+
+  async #checkTarget(isHurried: boolean): Promise<void> {
+    await this.#target.check((lost) => this.#onNewTarget(lost));
+    await this.copies.check(isHurried);
+  }
+
   async #round(): Promise<void> {
     const { changes } = this;
     const context = this.isUrgent ? { ...this.#context, pace: undefined } : this.#context;
     await context.pace?.untilContinued(context.signal);
+    if (!this.isScanning && !this.isUrgent) this.copies.doubtUnwatchedIfDue();
     const startMs = context.clock.monotonicMs();
-    await this.#target.check((lost) => this.#onNewTarget(lost));
+    await this.#checkTarget(this.isUrgent);
+    if (!this.copies.allowsEdits) this.#large.distrust();
     await (this.#feeds?.catchUp() ?? this.ends.source.look());
     changes.heardMs = startMs;
 
@@ -175,6 +233,7 @@ export class Syncer {
       target: this.#target,
       large: this.#large,
       obstacles: this.obstacles,
+      copies: this.copies,
     };
     const copier = new Copier({ ...parts, beforeWrite: () => this.#save() }, context);
     try {
@@ -217,6 +276,9 @@ export class Syncer {
       ...this.#rescans.map(({ sinceMs }) => sinceMs),
       ...deferred.map(({ copiedMs }) => copiedMs),
     );
+    this.copies.ledger.confirm();
+    if (!this.isScanning) this.copies.lost.clear();
+    if (!this.isUrgent) this.#keep(() => this.copies.ledger.compact());
     this.#save();
   }
 
@@ -233,8 +295,7 @@ export class Syncer {
   }
 
   async #copyFunctions(): Promise<void> {
-    this.#save();
-    this.obstacles.ofFunctions = await copyLibraries(this.ends);
+    this.obstacles.ofFunctions = await copyLibraries(this.ends, this.#libraries, () => this.#save());
     for (const message of this.obstacles.ofFunctions) this.#warn(message);
   }
 
@@ -289,7 +350,9 @@ export class Syncer {
 
   #onNewTarget(lost: SlotSet | undefined): void {
     this.changes.functions = true;
-    if (lost !== undefined) this.#onGap(lost, 'A master of the target has changed, and may lack keys');
+    if (lost === undefined) return;
+    this.copies.lost.addAll(lost);
+    this.#onGap(lost, 'A master of the target has changed, and may lack keys');
   }
 
   #onGap(slots: SlotSet, reason: string | undefined): void {
@@ -309,7 +372,9 @@ export class Syncer {
 
   #save(writes?: readonly WriteCount[]): void {
     const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
-    try {
+    if (this.#copies === undefined) return;
+    const { ledger, edited, lost } = this.#copies;
+    this.#keep(() => {
       this.#checkpoint.save({
         feeds: this.#feeds?.states ?? [],
         marks: this.#target.marks,
@@ -321,7 +386,20 @@ export class Syncer {
         usage: this.usage?.saved,
         cutover: this.#cutover,
         writes,
+        ...{
+          ledger: ledger.state,
+          edits: edited.counts,
+          lost: lost.ranges(),
+          libraries: [...this.#libraries],
+        },
       });
+      ledger.save();
+    });
+  }
+
+  #keep(write: () => void): void {
+    try {
+      write();
     } catch (error) {
       this.#warn(
         `Cannot save the progress in ${this.#checkpoint.dir}: ${reasonOf(error)}. Another run will need a full copy. To save it elsewhere, use --state-dir.`,
@@ -333,6 +411,12 @@ export class Syncer {
     if (!this.#warnings.has(message)) this.#context.emit({ type: 'note', severity: 'warning', message });
     this.#warnings.add(message);
   }
+}
+
+/** For `catch`: the next run finds what has stopped this check. */
+function leaveToNextRun(error: unknown): undefined {
+  if (error instanceof TribError || error instanceof Interrupted) return undefined;
+  throw error;
 }
 
 function commandOf({ args }: Write): string {

@@ -1,14 +1,14 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
 import { ConnectionLost } from '../../client/command.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { infoVolatileKeys } from '../../protocol/text/info.ts';
+import { infoKeyCount, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
-import { closedSlots, continues, type Shard, slotsInDoubt } from '../../transfer/live/shard.ts';
+import { allSlots, closedSlots, continues, type Shard, slotsInDoubt } from '../../transfer/live/shard.ts';
 import type { TargetMark } from './checkpoint.ts';
 
 /** The default of proto-max-bulk-len. */
@@ -57,12 +57,18 @@ export class Target {
 
   /** Waits until replicas have all writes since `check`. Throws a ConnectionLost if a master has changed since. */
   async confirm(hasWritten: boolean): Promise<void> {
-    const shards = hasWritten ? await this.data.look() : this.data.shards;
-    if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
+    const shards = await this.refuseNewMasters(hasWritten);
     const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards.of(shard)) || []);
     await Promise.all(guards.map((guard) => guard.settle(this.#context)));
     for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
     this.#mark(shards, true);
+  }
+
+  /** Returns the masters. Throws a ConnectionLost if one has changed since `check`. */
+  async refuseNewMasters(looks = true): Promise<readonly Shard[]> {
+    const shards = looks ? await this.data.look() : this.data.shards;
+    if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
+    return shards;
   }
 
   /** Throws a TribError. */
@@ -92,6 +98,25 @@ export class Target {
     }
     this.marks = marks;
   }
+}
+
+/**
+ * The slots that may have lost writes since `marks`, and those of them for which there is evidence: their master is
+ * empty, or has taken over an earlier state. A master that has restarted without its history shows nothing.
+ */
+export function lossesSince(marks: readonly TargetMark[], shards: readonly Shard[]) {
+  const older = SlotSet.fromRanges(allSlots);
+  const gone = new SlotSet();
+  for (const mark of marks) {
+    const slots = SlotSet.fromRanges(mark.slots);
+    if (shards.some((shard) => hasWrites(shard, mark))) for (const slot of slots) older.delete(slot);
+    else if (mark.offset > 0 && shards.some(({ info }) => info.get('master_replid2') === mark.id))
+      gone.addAll(slots);
+  }
+  for (const { info, slots } of shards)
+    if (infoKeyCount(info) === 0)
+      for (const slot of SlotSet.fromRanges(slots)) if (older.has(slot)) gone.add(slot);
+  return { older, gone };
 }
 
 function idsOf(shards: readonly Shard[]): string {

@@ -2,6 +2,7 @@
  * Collects from the writes of a single server what a cluster would refuse: commands and transactions with keys of
  * several slots, and other databases than 0. Pure.
  */
+import { swapDatabase } from '../../transfer/live/from-db.ts';
 import * as v from 'valibot';
 import { integer } from '../../core/schema.ts';
 import type { SourceUsage } from '../../plan/reports.ts';
@@ -131,8 +132,10 @@ export class Usage {
     if (isFirst) this.onFirst({ ...this.report, databases: [] });
   }
 
-  #countDatabase(database: number, example: string): void {
-    if (database <= 0) return;
+  /** `presented`: as the source presents it, for which the chosen database is 0. */
+  #countDatabase(presented: number, example: string): void {
+    const database = swapDatabase(presented, this.#scope.selection.fromDb ?? 0);
+    if (presented <= 0 || database === 0) return;
     const isFirst = this.#otherDatabases.size === 0;
     const { count = 0, key = nameOf(example) } = this.#otherDatabases.get(database) ?? {};
     this.#otherDatabases.set(database, { database, count: count + 1, key });

@@ -20,7 +20,7 @@ import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
 import type { ClockOffset } from '../clock-warnings.ts';
 import { aheadOf, clockOf } from '../server-clock.ts';
-import { groupByPlace, type KeyName } from '../write/entries.ts';
+import { groupByPlace, type KeyName, writingLane } from '../write/entries.ts';
 import { finderFor } from './find-shards.ts';
 import { swapDatabase, swapInInfo } from './from-db.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
@@ -157,7 +157,7 @@ export class DataSet {
   }
 
   /**
-   * Runs commands for each key on its master, and follows redirections. With `once`, no command is executed twice.
+   * Runs commands for each key on its master, and follows redirections. With `once`, for writes, none is executed twice.
    * Throws a TribError; after a ConnectionLost it is unknown which commands were executed.
    */
   ask<Name extends KeyName>(
@@ -232,7 +232,7 @@ export class DataSet {
   }
 
   async #send(node: Peer, requests: readonly Request[], encode: Encoder, once: boolean): Promise<void> {
-    const client = this.pool.at(node);
+    const client = this.pool.at(node, once ? writingLane : '');
     const { address } = client;
     await this.beforeBatch(client, namesIn(requests));
     const all = await client

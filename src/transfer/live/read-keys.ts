@@ -15,6 +15,8 @@ export interface ReadKey extends Entry {
   readonly moment: Moment;
 }
 
+/** DUMP of a larger collection would block its master for too long, and take too much memory here. */
+export const maxDumpBytes = 32_000_000;
 /** Limits the values in memory, here and in the output buffer of the server. */
 const maxReadBytes = 4_000_000;
 const assumedBytes = 40_000;

@@ -29,6 +29,9 @@ export interface Encoding {
   readonly nowMs: () => number;
 }
 
+/** The purpose of the connections that write keys. A sync tells its own writes by their connection. */
+export const writingLane = 'restore';
+
 export function absent({ db, key }: KeyName): Entry {
   return { db, key, object: undefined, expireAtMs: -1 };
 }

@@ -26,7 +26,15 @@ import { refuseOversized } from '../migrate/oversized.ts';
 import { Patience } from '../migrate/patience.ts';
 import { commandsOfReading, readCopies } from '../read-copies.ts';
 import type { ServerClock } from '../server-clock.ts';
-import { bytesOf, commandOf, type Encoding, type Entry, encodeEntries, groupByPlace } from './entries.ts';
+import {
+  bytesOf,
+  commandOf,
+  type Encoding,
+  type Entry,
+  encodeEntries,
+  groupByPlace,
+  writingLane,
+} from './entries.ts';
 import { tryRefresh } from './try-refresh.ts';
 
 /** Size of a pipeline to one master. */
@@ -163,7 +171,7 @@ export class KeySender {
     const transmit = (): Promise<Reply[]> => {
       sentMs = clock.monotonicMs();
       return pool
-        .at(node, 'restore')
+        .at(node, writingLane)
         .in(db)
         .pipeline(commands, options)
         .catch(async (error: unknown) => {
@@ -236,7 +244,7 @@ export class KeySender {
     const { node, db } = place;
     pace?.throttle.noteOwn(pool.at(node), commandsOfReading);
     const keys = entries.map(({ key }) => Buffer.from(key, 'latin1'));
-    const found = await round.reach(node, readCopies(pool.at(node, 'restore').in(db), keys, asking, clock));
+    const found = await round.reach(node, readCopies(pool.at(node, writingLane).in(db), keys, asking, clock));
     for (const [index, entry] of entries.entries()) {
       const copy = found?.copies[index];
       if (copy !== undefined && 'error' in copy) this.#judge(place, entry, copy.error, round, copy.command);

@@ -1,0 +1,79 @@
+/**
+ * Reports the keys that change on a server, except by the writes of one connection. Uses client-side caching in its
+ * broadcasting mode, with a second connection for the messages. Source: Redis tracking.c.
+ */
+import type { Clock } from '../core/clock.ts';
+import { TribError } from '../core/errors.ts';
+import { ReplyError } from './command.ts';
+import type { NodeClient } from './node-client.ts';
+import { Subscription } from './subscription.ts';
+
+/** Any subscriber gets invalidations, and the ACL of an administrator allows this channel. */
+const channel = '__trib__:invalidations';
+const clientId = ['CLIENT', 'ID'];
+
+export interface InvalidationOptions {
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  /** In latin1; none for all keys. */
+  readonly prefixes: readonly string[];
+  /** Keys are in latin1, and of any database. */
+  readonly onChange: (keys: readonly string[]) => void;
+  /** Any key may have changed: a database was flushed, or the connection has broken. */
+  readonly onGap: () => void;
+}
+
+export class Invalidations {
+  readonly #writer: NodeClient;
+  readonly #writerId: number;
+  readonly #subscription: Subscription;
+
+  private constructor(writer: NodeClient, writerId: number, subscription: Subscription) {
+    this.#writer = writer;
+    this.#writerId = writerId;
+    this.#subscription = subscription;
+  }
+
+  /** Uses up `listener`. Returns the server's reason if it refuses. Throws a TribError. */
+  static async open(
+    writer: NodeClient,
+    listener: NodeClient,
+    { clock, timeoutMs, prefixes, onChange, onGap }: InvalidationOptions,
+  ): Promise<Invalidations | ReplyError> {
+    const [listenerId] = await (await listener.connect(timeoutMs)).send([clientId], timeoutMs);
+    if (listenerId instanceof ReplyError) return listenerId;
+    const subscription = await Subscription.open(listener, {
+      ...{ clock, timeoutMs, channel, onLost: onGap },
+      onMessage: (message) =>
+        Array.isArray(message) ? onChange(message.map((key) => key.latin1Slice())) : onGap(),
+    }).catch((error: unknown) => {
+      const isRefused = error instanceof TribError && error.code !== 'connect' && error.code !== 'timeout';
+      if (isRefused) return new ReplyError(error.message.replace(/^.*? refused SUBSCRIBE: /, ''));
+      throw error;
+    });
+    if (subscription instanceof ReplyError) return subscription;
+    const on = ['CLIENT', 'TRACKING', 'ON', 'REDIRECT', Number(listenerId), 'BCAST', 'NOLOOP'];
+    const limits = prefixes.flatMap((prefix) => ['PREFIX', Buffer.from(prefix, 'latin1')]);
+    try {
+      const replies = await writer.pipeline([clientId, ['CLIENT', 'TRACKING', 'OFF'], [...on, ...limits]]);
+      const refusal = replies.find((reply) => reply instanceof ReplyError);
+      if (refusal === undefined) return new Invalidations(writer, Number(replies[0]), subscription);
+      subscription.close();
+      return refusal;
+    } catch (error) {
+      subscription.close();
+      throw error;
+    }
+  }
+
+  /** True once all changes before the call are reported; false if a connection has broken. Throws a TribError. */
+  async catchUp(): Promise<boolean> {
+    // A server sends invalidations after the replies of a turn, so PING must come in a later turn than this.
+    const [id] = await this.#writer.pipeline([clientId]);
+    return id === this.#writerId && this.#subscription.ping();
+  }
+
+  close(): void {
+    this.#subscription.close();
+  }
+}

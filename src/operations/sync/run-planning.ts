@@ -1,0 +1,154 @@
+/** Plans a sync, and says before the approval what speaks against it. */
+
+import { whyNoStream } from '../../client/replication-link.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { slotHolders } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Selection, savedSelection } from '../../core/selection.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { withTools } from '../../engine/with-tools.ts';
+import { refuseUnwritable } from '../../plan/obstacles.ts';
+import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
+import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { channel } from '../../runtime/channel.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import { accessOf, type OperationOptions, type SeededOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
+import type { Admission } from '../../steps/sync-keys/admit.ts';
+import type { Access } from '../../runtime/context.ts';
+import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
+import { type Ends, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
+import { releaseNodes } from '../../steps/sync-keys/release.ts';
+import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { clocksBetween } from '../../transfer/clock-warnings.ts';
+import { emptyDatabase } from '../../transfer/live/from-db.ts';
+import { patiently } from '../../transfer/live/patiently.ts';
+import { Scope } from '../../transfer/live/scope.ts';
+import { admitPlanned } from './run-admission.ts';
+
+export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
+  /** Default: "stopped", by `signal`. */
+  readonly until?: SyncKeys['until'];
+  /** Copy function libraries; default true. */
+  readonly functions?: boolean;
+  /** Overwrite and delete the keys that the target has. */
+  readonly replaceTarget?: boolean;
+  /** Disregard an earlier sync or cutover to this target. */
+  readonly startOver?: boolean | undefined;
+  readonly keysPerSecond?: number | undefined;
+  /** How long the writes of the source may wait during a cutover. */
+  readonly cutoverTimeoutMs?: number | undefined;
+  /** How long a dry run watches the writes of a source that is no cluster; default 3000, and 0 for not at all. */
+  readonly watchMs?: number | undefined;
+  /** Folder for the progress. Without it, another run cannot continue this one. */
+  readonly stateDir?: string | undefined;
+}
+
+/** Changes nothing. Throws a TribError. */
+export async function planSync(
+  options: SyncOptions,
+  masters: SyncKeys['masters'],
+  ends: Ends,
+  access: Access,
+): Promise<SyncKeys> {
+  const warn = (message: string): void => access.emit({ type: 'note', severity: 'warning', message });
+  const empty = emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source');
+  if (empty !== undefined) warn(empty);
+  const step = await planStep(options, masters, ends);
+  const { start, saved } = await admitPlanned(step, ends, options, access);
+  if (start === 'complete') return step;
+  for (const message of warningsOf(step, ends)) warn(message);
+  if (step.until === 'cutover') {
+    const node = step.source[0] as Address;
+    for (const message of await planCutover(ends, (read) => patiently(access, node, read))) warn(message);
+  }
+  if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', access.emit);
+  if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, access);
+  return step;
+}
+
+async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends: Ends): Promise<SyncKeys> {
+  const { source, scope } = ends;
+  const { until = 'stopped', functions = true, replaceTarget = false, fromMaster, stateDir } = options;
+  await refuseDatabases(ends);
+  return {
+    kind: 'sync-keys',
+    source: options.source.map(({ host, port }) => ({ host, port })),
+    sourceMasters: source.shards.map(({ address }) => address),
+    sourceIds: source.shards.map(({ id }) => id),
+    sourceNames: source.layout.names,
+    keys: scope.countIn(source.shards),
+    readsStream: await hasStream(until, ends),
+    cutoverTimeoutMs: options.cutoverTimeoutMs ?? defaultCutoverTimeoutMs,
+    ...{
+      fromMaster,
+      masters,
+      ...savedSelection(scope.selection),
+      functions,
+      replaceTarget,
+      startOver: options.startOver || undefined,
+      until,
+      stateDir,
+    },
+  };
+}
+
+/** Throws a TribError if the source does not offer what `until` needs. */
+async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
+  const hint = 'Stop the applications that write to the source, then use --once.';
+  for (const shard of source.shards) {
+    const { address, info } = shard;
+    const name = formatAddress(address);
+    const { major, minor } = versionOf(info);
+    // Redis 4.0 has introduced replication IDs.
+    const isTooOld = major < 4 && !info.has('master_replid');
+    if (isTooOld && until === 'caught-up') return false;
+    if (isTooOld)
+      throw new TribError(
+        'unsafe',
+        `trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
+        { hint },
+      );
+    const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
+    if (reason !== undefined && until === 'caught-up') return false;
+    if (reason !== undefined)
+      throw new TribError(
+        'auth',
+        `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
+        { hint },
+      );
+    if (until === 'cutover' && (major < 6 || (major === 6 && minor < 2)))
+      throw new TribError('unsafe', `${name} cannot pause its writes for a cutover: that needs Redis 6.2.`, {
+        hint,
+      });
+  }
+  return true;
+}
+
+/** With a pattern, the keys of such a database are named when they are found. */
+async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
+  const used = source.databases.filter((db) => db !== 0 && scope.hasDatabase(db) && !scope.hasPatterns);
+  for (const shard of target.shards) {
+    const lacking = await lackingDatabases(target.pool.at(shard), used);
+    if (lacking.length === 0) continue;
+    throw new TribError(
+      'unsafe',
+      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
+      {
+        hint: 'To sync only database 0, add --only-db0; to sync another one into database 0, add --from-db N. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
+      },
+    );
+  }
+}
+
+function* warningsOf(step: SyncKeys, { source, target }: Ends): Generator<string> {
+  if (!step.readsStream)
+    yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
+  yield* clocksBetween(source.clocks, target.clocks);
+  if (step.readsStream && source.shards.some(({ info }) => info.has('min_slaves_good_slaves')))
+    yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
+}
+

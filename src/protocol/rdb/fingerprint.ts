@@ -1,0 +1,125 @@
+/**
+ * Reduces a value to 32 bits that do not depend on its encoding, on the server that wrote it, or on reads. They reveal
+ * accidental changes only. Pure.
+ */
+import { ByteReader, BytesError } from '../../core/bytes.ts';
+import { withoutCachedCount } from './hyperloglog.ts';
+import { decoderOf, type RdbCollection, type RdbHash, type RdbStream, rdbTypes } from './objects.ts';
+import { decodeObject, type RawObject } from './raw-object.ts';
+import { readBytes } from './strings.ts';
+
+export interface Fingerprint {
+  readonly whole: number;
+  /** Of a hash, the fields without an expiry, or 0 if it has none. Of a stream, its groups. Otherwise as `whole`. */
+  readonly part: number;
+  /** Unix ms from which the value can change without a write: a field expires, or PFCOUNT caches its result. */
+  readonly changesAtMs: number;
+}
+
+const STRING = 0;
+const never = Number.POSITIVE_INFINITY;
+
+export function isStream({ type }: RawObject): boolean {
+  return rdbTypes.get(type)?.name === 'stream';
+}
+
+/** The value of an unknown module is taken as its bytes, which may differ between servers. */
+export function fingerprintOf(object: RawObject): Fingerprint {
+  const { type, body } = object;
+  try {
+    if (type === STRING) {
+      const bytes = readBytes(new ByteReader(body));
+      const lasting = withoutCachedCount(bytes);
+      return plain(hashOfBytes(lasting), lasting === bytes ? never : 0);
+    }
+    if (decoderOf(type, new ByteReader(body)) !== undefined)
+      return ofCollection(decodeObject(object) as RdbCollection);
+  } catch (error) {
+    if (!(error instanceof BytesError)) throw error;
+  }
+  return plain(hashOfBytes(body));
+}
+
+function plain(hash: number, changesAtMs = never): Fingerprint {
+  return { whole: hash >>> 0, part: hash >>> 0, changesAtMs };
+}
+
+/** Where the order of elements depends on the server, their hashes are added. */
+function ofCollection(value: RdbCollection): Fingerprint {
+  let hash = hashOfText(value.type);
+  switch (value.type) {
+    case 'list':
+      for (const element of value.elements) hash = hashOfText(element, hash);
+      return plain(hash);
+    case 'set':
+      for (const member of value.members) hash = (hash + hashOfText(member)) | 0;
+      return plain(hash);
+    case 'zset':
+      for (const [member, score] of value.entries)
+        hash = (hash + hashOfText(member, hashOfText(String(score)))) | 0;
+      return plain(hash);
+    case 'vectorset':
+      for (const { element, attribute, vector } of value.nodes)
+        hash = (hash + hashOfText(`${element} ${attribute}`, hashOfBytes(vector))) | 0;
+      return plain(hash);
+    case 'hash':
+      return ofHash(value);
+    case 'stream':
+      return ofStream(value);
+  }
+}
+
+function ofHash({ entries, expiries }: RdbHash): Fingerprint {
+  let [lasting, expiring, changesAtMs] = [0, 0, never];
+  for (const [field, value] of entries) {
+    const hash = hashOfText(value, hashOfText(field));
+    const expireAtMs = expiries?.get(field);
+    if (expireAtMs === undefined) lasting = (lasting + hash) | 0;
+    else expiring = (expiring + hashOfText(String(expireAtMs), hash)) | 0;
+    changesAtMs = Math.min(changesAtMs, expireAtMs ?? never);
+  }
+  return { whole: (lasting + expiring) >>> 0, part: lasting >>> 0, changesAtMs };
+}
+
+/** Leaves out times, counters and idle consumers, which older formats lack or servers do not replicate. */
+function ofStream({ nodes, lastId, groups }: RdbStream): Fingerprint {
+  let hash = hashOfText(`${lastId.ms}-${lastId.seq}`);
+  for (const { entries } of nodes) {
+    for (const { id, names, values, deleted } of entries) {
+      if (deleted) continue;
+      for (const text of [`${id.ms}-${id.seq}`, ...names, ...values]) hash = hashOfText(text, hash);
+    }
+  }
+  let part = 0;
+  for (const { name, lastId, pending } of groups) {
+    const group = hashOfText(`${lastId.ms}-${lastId.seq} ${name}`);
+    part = (part + group) | 0;
+    for (const { id, consumer } of pending)
+      part = (part + hashOfText(`${id.ms}-${id.seq} ${consumer}`, group)) | 0;
+  }
+  return { whole: (hash + part) >>> 0, part: part >>> 0, changesAtMs: never };
+}
+
+/** For latin1. Different seeds give independent results. */
+export function hashOfText(text: string, seed = 1): number {
+  let hash = seed;
+  for (let at = 0; at < text.length; at++) hash = mixed(hash, text.charCodeAt(at));
+  return finished(hash, text.length);
+}
+
+function hashOfBytes(bytes: Uint8Array): number {
+  let hash = 1;
+  for (let at = 0; at < bytes.length; at++) hash = mixed(hash, bytes[at] as number);
+  return finished(hash, bytes.length);
+}
+
+// The constants are those of MurmurHash2.
+
+function mixed(hash: number, byte: number): number {
+  const product = Math.imul(hash ^ byte, 0x5bd1e995);
+  return product ^ (product >>> 15);
+}
+
+function finished(hash: number, length: number): number {
+  return mixed(mixed(hash, length), 0);
+}

@@ -1,0 +1,112 @@
+/** Compares a target that has keys with its source and the ledger, and decides whether a sync may write to it. */
+
+import { counted } from '../../core/counted.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import type { Access } from '../../runtime/context.ts';
+import { patiently } from '../../transfer/live/patiently.ts';
+import { idOfKey } from '../../transfer/live/scope.ts';
+import { type Admission, cutoverIsFinal, type Request } from './admit.ts';
+import type { Checkpoint, Progress } from './checkpoint.ts';
+import type { Ends } from './ends.ts';
+import { type Compared, Comparison } from './proof/comparison.ts';
+import { type Excuses, Judge } from './proof/judge.ts';
+import { Ledger } from './proof/ledger.ts';
+import { type Losses, replaceHint } from './proof/losses.ts';
+import { areEditsOwn } from './proof/write-counts.ts';
+import { lossesSince } from './target.ts';
+
+export interface Inspection {
+  readonly request: Request & { readonly allowDataLoss?: boolean | undefined };
+  readonly ends: Ends;
+  readonly checkpoint: Checkpoint;
+  readonly admission: Admission;
+  /** Gets every key of either side. */
+  readonly onKeys?: (keys: readonly Compared[]) => void;
+}
+
+/** A source with so few keys for each one of the target has probably lost its data. */
+const nearlyEmpty = 0.1;
+
+/**
+ * True if the earlier sync can continue; false if `replaceTarget` gives up keys of the target, which a warning has
+ * named. Changes nothing. Throws a TribError ("unsafe"), or Interrupted.
+ */
+export async function inspect(inspection: Inspection, access: Access): Promise<boolean> {
+  const { request, checkpoint, admission } = inspection;
+  const { losses, keys, hasLedger } = await compare(inspection, access);
+  if (admission.start === 'continued' || (losses.isEmpty && admission.saved !== undefined)) return true;
+  const wasCutOver = checkpoint.cutovers.length > 0;
+  const isRisky = wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
+  const needsConsent =
+    isRisky && losses.count('delete') * 2 > keys.onTarget && request.allowDataLoss !== true;
+  if (!request.replaceTarget) {
+    const hint = `Nothing was changed. ${hintOf(admission.saved, wasCutOver)}`;
+    throw losses.refusal(
+      hasLedger ? losses.cause : headingOf(losses, keys.onTarget, inspection),
+      needsConsent ? hint.replace(/\.$/, ' and --allow-data-loss.') : hint,
+    );
+  }
+  if (needsConsent) {
+    const why = wasCutOver
+      ? 'Applications were cut over to this target'
+      : `The source has only ${counted(keys.onSource, 'key')}`;
+    throw losses.refusal(
+      `${why}, and most of the ${counted(keys.onTarget, 'key')} of the target would be lost.`,
+      'Nothing was changed. Check that the source is the right one, and still has its data. To delete these keys, add --allow-data-loss.',
+    );
+  }
+  if (!losses.isEmpty) access.emit({ type: 'note', severity: 'warning', message: losses.warning });
+  return false;
+}
+
+async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, access: Access) {
+  const { target } = ends;
+  const { saved, final } = admission;
+  const node = target.shards[0]?.address as Address;
+  const ledger = new Ledger(checkpoint.dir, saved?.ledger);
+  const refused = new Set(saved?.left.keys.map(idOfKey));
+  let areOwn = await areEditsOwn(saved?.edits, target);
+  const excuses = (): Excuses => {
+    const { older, gone } = lossesSince(saved?.marks ?? [], target.shards);
+    for (const slots of [older, gone]) slots.addAll(SlotSet.fromRanges(saved?.lost ?? []));
+    return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), areEditsOwn: areOwn };
+  };
+  const judge = new Judge(ledger, target, excuses);
+  const keys = { onSource: 0, onTarget: 0 };
+  const use = async (compared: readonly Compared[]): Promise<void> => {
+    const taken = !request.startOver && final.find(({ scope }) => compared.some((key) => scope.has(key)));
+    if (taken) throw cutoverIsFinal(`this target (${taken.scope.describe()})`);
+    await judge.add(compared);
+    keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
+    keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
+    onKeys?.(compared);
+  };
+  const comparison = new Comparison(ends);
+  const look = (): Promise<unknown> => Promise.all([ends.source.look(), target.look()]);
+  const advance = async (isRepeated: boolean): Promise<boolean> => {
+    if (isRepeated) await look();
+    return comparison.advance(use);
+  };
+  while (await patiently(access, node, advance));
+  await patiently(access, node, async () => {
+    await look();
+    areOwn &&= await areEditsOwn(saved?.edits, target);
+    await judge.finish();
+  });
+  return { losses: judge.losses, keys, hasLedger: !ledger.isEmpty };
+}
+
+function headingOf(losses: Losses, count: number, { checkpoint }: Inspection): string {
+  const heading =
+    checkpoint.cutovers.length > 0
+      ? 'Applications may have written to the target since its cutover.'
+      : 'The target already has keys, and trib cannot show that they are its copies.';
+  if (!losses.isEmpty) return heading;
+  return `${heading} Its ${counted(count, 'key')} would be overwritten or deleted as the source changes; none differs now.`;
+}
+
+function hintOf(saved: Progress | undefined, wasCutOver: boolean): string {
+  if (saved !== undefined || wasCutOver) return replaceHint;
+  return 'To keep these keys, leave them out with --match or --exclude. To give up the data of the target, add --replace-target.';
+}

@@ -1,0 +1,110 @@
+/** Stores entries of a fixed size in the order of their arrival: in a file, or in memory while there is none. */
+import {
+  appendFileSync,
+  closeSync,
+  openSync,
+  readSync,
+  renameSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+
+export const entryBytes = 32;
+const firstPieceBytes = 128 * entryBytes;
+const maxPieceBytes = 32_768 * entryBytes;
+
+export class LedgerPart {
+  readonly #file: string | undefined;
+  #fileBytes = 0;
+  #hasWritten = false;
+  /** Its first `#unsavedBytes` follow those of the file. */
+  unsaved = viewOf(firstPieceBytes);
+  #unsavedBytes = 0;
+
+  /** Throws the system's error, unless it `isNew`. */
+  constructor(file: string | undefined, isNew: boolean) {
+    this.#file = file;
+    const size = file === undefined || isNew ? 0 : (statSync(file, { throwIfNoEntry: false })?.size ?? 0);
+    this.#fileBytes = size - (size % entryBytes);
+  }
+
+  get bytes(): number {
+    return this.#fileBytes + this.#unsavedBytes;
+  }
+
+  /** Returns the offset of a new entry in `unsaved`. */
+  add(): number {
+    if (this.#unsavedBytes === this.unsaved.byteLength) {
+      const larger = viewOf(2 * this.#unsavedBytes);
+      bytesOf(larger).set(bytesOf(this.unsaved));
+      this.unsaved = larger;
+    }
+    this.#unsavedBytes += entryBytes;
+    return this.#unsavedBytes - entryBytes;
+  }
+
+  /** Throws the system's error, and then keeps the entries in memory. */
+  save(): void {
+    if (this.#file === undefined || this.#unsavedBytes === 0) return;
+    // A crash or a full disk may have left half an entry.
+    if (!this.#hasWritten && statSync(this.#file, { throwIfNoEntry: false }))
+      truncateSync(this.#file, this.#fileBytes);
+    this.#hasWritten = false;
+    appendFileSync(this.#file, bytesOf(this.unsaved).subarray(0, this.#unsavedBytes), { mode: 0o600 });
+    this.#hasWritten = true;
+    this.#fileBytes += this.#unsavedBytes;
+    this.#unsavedBytes = 0;
+  }
+
+  /** Visits the newest entry first, and goes on while `visit` returns true. Throws the system's error. */
+  backwards(visit: (view: DataView, at: number) => boolean): void {
+    const visitAll = (view: DataView, bytes: number): boolean => {
+      for (let at = bytes - entryBytes; at >= 0; at -= entryBytes) if (!visit(view, at)) return false;
+      return true;
+    };
+    if (!visitAll(this.unsaved, this.#unsavedBytes) || this.#file === undefined || this.#fileBytes === 0)
+      return;
+    const fd = openSync(this.#file, 'r');
+    try {
+      for (let end = this.#fileBytes, wanted = firstPieceBytes; end > 0; ) {
+        const view = viewOf(Math.min(wanted, end));
+        end -= view.byteLength;
+        if (!visitAll(view, readSync(fd, view, 0, view.byteLength, end))) return;
+        wanted = Math.min(2 * wanted, maxPieceBytes);
+      }
+    } finally {
+      closeSync(fd);
+    }
+  }
+
+  /** `keeps` is asked about the newest entry first. Throws the system's error, and has then changed nothing. */
+  filter(keeps: (view: DataView, at: number) => boolean): void {
+    const kept = viewOf(this.bytes);
+    let start = this.bytes;
+    this.backwards((view, at) => {
+      if (!keeps(view, at)) return true;
+      start -= entryBytes;
+      for (let word = 0; word < entryBytes; word += 4)
+        kept.setUint32(start + word, view.getUint32(at + word));
+      return true;
+    });
+    const bytes = bytesOf(kept).subarray(start);
+    if (this.#file === undefined) {
+      bytesOf(this.unsaved).set(bytes);
+      this.#unsavedBytes = bytes.length;
+      return;
+    }
+    writeFileSync(`${this.#file}.part`, bytes, { mode: 0o600 });
+    renameSync(`${this.#file}.part`, this.#file);
+    [this.#fileBytes, this.#unsavedBytes] = [bytes.length, 0];
+  }
+}
+
+function viewOf(bytes: number): DataView {
+  return new DataView(new ArrayBuffer(bytes));
+}
+
+function bytesOf({ buffer }: DataView): Uint8Array {
+  return new Uint8Array(buffer);
+}

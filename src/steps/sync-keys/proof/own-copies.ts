@@ -1,0 +1,240 @@
+/**
+ * Keeps a running sync from destroying what others write to its target. Every key that the watch reports, and every slot
+ * that it has missed, is compared with the source and the ledger before the sync writes again.
+ */
+
+import { ConnectionLost } from '../../../client/command.ts';
+import { TribError } from '../../../core/errors.ts';
+import { outcomeIgnored } from '../../../core/expected-errors.ts';
+import { isStream } from '../../../protocol/rdb/fingerprint.ts';
+import { keySlot } from '../../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../../protocol/slots/slot-set.ts';
+import { Interrupted, type StepContext } from '../../../runtime/context.ts';
+import { keyLines } from '../../../transfer/keys-differ.ts';
+import { absentFrom } from '../../../transfer/live/read-keys.ts';
+import { nameOfKey } from '../../../transfer/live/scope.ts';
+import { allSlots } from '../../../transfer/live/shard.ts';
+import type { Entry, KeyName } from '../../../transfer/write/entries.ts';
+import type { Ends } from '../ends.ts';
+import type { Obstacles } from '../obstacles.ts';
+import type { Target } from '../target.ts';
+import { Comparison, compareKeys } from './comparison.ts';
+import { type Edit, EditedKeys } from './edited-keys.ts';
+import { type Excuses, Judge, latestTime } from './judge.ts';
+import type { Ledger } from './ledger.ts';
+import { replaceHint } from './losses.ts';
+import { changesByItself, stateOf } from './verdict.ts';
+import type { Watch } from './watch.ts';
+import { hasEvicted } from './write-counts.ts';
+
+/** Where servers do not report changes, full comparisons get this share of the time. */
+const restPerComparison = 20;
+const minRestMs = 2000;
+const keysAtOnce = 10_000;
+
+interface Parts {
+  readonly ends: Ends;
+  readonly watch: Watch;
+  readonly ledger: Ledger;
+  readonly target: Target;
+  readonly obstacles: Obstacles;
+}
+
+export class OwnCopies {
+  readonly ledger: Ledger;
+  readonly edited: EditedKeys;
+  /** Slots in which the target has lost writes that the sync has not repeated yet. */
+  readonly lost = new SlotSet();
+  readonly #ends: Ends;
+  readonly #watch: Watch;
+  readonly #target: Target;
+  readonly #obstacles: Obstacles;
+  readonly #context: StepContext;
+  #comparing: { readonly slots: SlotSet; readonly comparison: Comparison; readonly judge: Judge } | undefined;
+  #judging: Promise<unknown> = Promise.resolve();
+  /** The number of looks at the target before the last two checks. */
+  #looks: readonly [number, number] = [1, 1];
+  #groupUses = 0;
+  #restsUntilMs = 0;
+  /** Other databases are written over other connections, so the watch reports the sync's own writes too. */
+  #usesDatabases = false;
+
+  /** The target must have only copies now, apart from what `watch` has. */
+  constructor({ ends, watch, ledger, target, obstacles }: Parts, context: StepContext) {
+    this.#ends = ends;
+    this.#watch = watch;
+    this.ledger = ledger;
+    this.edited = new EditedKeys(ends.target, ledger);
+    this.#target = target;
+    this.#obstacles = obstacles;
+    this.#context = context;
+  }
+
+  /** False if the target may have changes that the next `check` will not find. */
+  get isWatched(): boolean {
+    return this.#watch.refusal === undefined && this.#groupUses === this.#watch.groupUses;
+  }
+
+  /** True if the next `check` has whole slots to compare. */
+  get hasGaps(): boolean {
+    return this.#comparing !== undefined || this.#watch.gaps.size > 0;
+  }
+
+  /** Edits of others to an edited key are only found by their reports. */
+  get allowsEdits(): boolean {
+    return this.#watch.refusal === undefined;
+  }
+
+  /** Lets the next `check` compare all keys if servers may have left changes unreported. */
+  doubtUnwatched(): void {
+    if (this.isWatched) return;
+    this.#groupUses = this.#watch.groupUses;
+    this.#watch.gaps.addAll(SlotSet.fromRanges(allSlots));
+  }
+
+  /** Like `doubtUnwatched`, unless the last comparison was too recent. */
+  doubtUnwatchedIfDue(): void {
+    if (this.#context.clock.monotonicMs() > this.#restsUntilMs) this.doubtUnwatched();
+  }
+
+  /**
+   * Begins a round. No write may be on its way, and `lost` must be up to date. Throws a TribError: "unsafe" if others
+   * have written. `isHurried`: clients wait, so leave out what only a later run needs.
+   */
+  async check(isHurried: boolean): Promise<void> {
+    const { looks } = this.#ends.target;
+    const keepEvidence = isHurried || !this.allowsEdits ? undefined : await this.edited.collectEvidence();
+    await this.#watch.catchUp();
+    await this.#judgeReported();
+    await this.#compareGaps();
+    this.ledger.nextRound();
+    keepEvidence?.(this.#watch.groupUses > 0);
+    this.#looks = [this.#looks[1], looks];
+  }
+
+  /** Call this, and save the ledger, before values are written. Throws like `check`. */
+  async beforeWriting(entries: readonly Entry[]): Promise<void> {
+    const { refusal, groupUses } = this.#watch;
+    if (refusal !== undefined) await this.#judgePresent(entries);
+    else if (groupUses > 0)
+      await this.#judgePresent(entries.filter(({ object }) => !object || isStream(object)));
+    await this.#judgeBeforeWrite(entries);
+    for (const entry of entries) this.ledger.record(entry, stateOf(entry));
+    this.edited.forget(entries);
+  }
+
+  /** Like `beforeWriting`, for commands that change a part of a key. */
+  async beforeEditing(edits: readonly Edit[]): Promise<void> {
+    if (!this.allowsEdits) await this.#judgePresent(edits.filter((edit) => !this.edited.has(edit)));
+    await this.#judgeBeforeWrite(edits);
+    this.edited.record(edits);
+  }
+
+  /** Throws like `check` unless the keys are copies. */
+  async judge(names: readonly KeyName[], isReported: Excuses['isReported'] = () => false): Promise<void> {
+    const judge = this.#newJudge(isReported);
+    for (let at = 0; at < names.length; at += keysAtOnce)
+      for await (const keys of compareKeys(this.#ends, names.slice(at, at + keysAtOnce)))
+        await judge.add(keys);
+    await this.#refuseLosses(judge);
+  }
+
+  #newJudge(isReported: Excuses['isReported'] = () => false): Judge {
+    const isRefused = (name: KeyName): boolean => this.#obstacles.has(name);
+    const excuses = { older: this.lost, gone: this.lost, isRefused, isReported, areEditsOwn: true };
+    return new Judge(this.ledger, this.#ends.target, () => excuses);
+  }
+
+  async #refuseLosses(judge: Judge): Promise<void> {
+    await judge.finish();
+    if (judge.losses.isEmpty) return;
+    // A master that has lost writes during this round is not in `lost` yet.
+    await this.#target.refuseNewMasters();
+    throw judge.losses.refusal(judge.losses.cause, replaceHint);
+  }
+
+  /** For keys that are about to be overwritten, and whose changes would not have been reported. */
+  async #judgePresent(names: readonly KeyName[]): Promise<void> {
+    const missing = new Set(await absentFrom(this.#ends.target, names));
+    await this.judge(names.filter((name) => !missing.has(name)));
+  }
+
+  async #judgeBeforeWrite(names: readonly KeyName[]): Promise<void> {
+    await this.#judgeReported();
+    if (this.hasGaps) throw new ConnectionLost('The target may have changes that it has not reported.');
+    this.#usesDatabases ||= names.some(({ db }) => db !== 0);
+  }
+
+  /** One at a time: several snapshots are written at once, and each must wait for the verdict on its keys. */
+  #judgeReported(): Promise<void> {
+    const judging = this.#judging.then(async () => {
+      const { changed } = this.#watch;
+      if (changed.size === 0) return;
+      this.#watch.changed = new Map();
+      try {
+        await this.#judgeChanged(changed);
+      } catch (error) {
+        for (const [key, master] of changed) this.#watch.changed.set(key, master);
+        throw error;
+      }
+    });
+    this.#judging = outcomeIgnored(judging);
+    return judging;
+  }
+
+  async #judgeChanged(changed: ReadonlyMap<string, string>): Promise<void> {
+    const { source, target, scope } = this.#ends;
+    const shards = await target.look();
+    const open = new Set(shards.flatMap(({ migrating, importing }) => [...migrating, ...importing]));
+    const isReported = ({ key }: KeyName): boolean => {
+      const slot = keySlot(key);
+      const isMoving = open.has(slot) || target.hasMoved(slot, this.#looks[0]);
+      return !isMoving && !this.#usesDatabases && target.router.of(slot)?.id === changed.get(key);
+    };
+    const databases = [...new Set([0, ...source.databases, ...target.databases])];
+    const names = databases
+      .filter((db) => scope.hasDatabase(db))
+      .flatMap((db) => Array.from(changed.keys(), (key) => ({ db, key })));
+    await this.judge(names, isReported);
+    if (target.databases.every((db) => db === 0)) await this.#refuseRaces(names.filter(isReported));
+  }
+
+  /** A report can arrive after the sync has overwritten the key, which then looks like any copy. */
+  async #refuseRaces(reported: readonly KeyName[]): Promise<void> {
+    const { target } = this.#ends;
+    const writes = this.ledger.historyOf(reported, 'round');
+    const written = reported.filter((_, index) => writes[index]?.length !== 0);
+    const histories = this.ledger.historyOf(written, 'state');
+    const raced = written.filter((_, index) => !changesByItself(histories[index] ?? [], latestTime(target)));
+    if (raced.length === 0 || (await hasEvicted(target))) return;
+    const heading = 'Another client has written to the target, and trib may have overwritten that:';
+    throw new TribError('unsafe', [heading, ...keyLines(raced.map(nameOfKey))].join('\n'), {
+      hint: 'Stop the clients that write to the target before you sync again.',
+    });
+  }
+
+  async #compareGaps(): Promise<void> {
+    const { clock, signal } = this.#context;
+    const { gaps } = this.#watch;
+    while (this.hasGaps) {
+      const startMs = clock.monotonicMs();
+      if (this.#comparing === undefined) {
+        const slots = gaps.copy();
+        this.#comparing = { slots, comparison: new Comparison(this.#ends, slots), judge: this.#newJudge() };
+        gaps.clear();
+      }
+      const { slots, comparison, judge } = this.#comparing;
+      while (await comparison.advance((keys) => judge.add(keys)))
+        if (signal?.aborted === true) throw new Interrupted();
+      this.#comparing = undefined;
+      await this.#refuseLosses(judge).catch((error: unknown) => {
+        gaps.addAll(slots);
+        throw error;
+      });
+      await this.#watch.catchUp();
+      await this.#judgeReported();
+      const endMs = clock.monotonicMs();
+      this.#restsUntilMs = endMs + Math.max(minRestMs, restPerComparison * (endMs - startMs));
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/** Learns from the masters of the target which keys change without the sync, and in which slots it may have missed some. */
+import { ConnectionLost, ReplyError } from '../../../client/command.ts';
+import { Invalidations } from '../../../client/invalidations.ts';
+import { allEnded } from '../../../core/all-ended.ts';
+import { keySlot } from '../../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../../protocol/slots/slot-set.ts';
+import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { isUnavailable } from '../../../protocol/text/server-replies.ts';
+import type { DataSet } from '../../../transfer/live/data-set.ts';
+import type { Scope } from '../../../transfer/live/scope.ts';
+import type { Shard } from '../../../transfer/live/shard.ts';
+import { writingLane } from '../../../transfer/write/entries.ts';
+import { countGroupCalls } from './write-counts.ts';
+
+/** Beyond this, only the slots of further keys are remembered. */
+const maxChangedKeys = 200_000;
+
+interface Watched {
+  shard: Shard;
+  /** Undefined if the master refuses to report. */
+  readonly invalidations: Invalidations | undefined;
+  groupCalls: number;
+}
+
+export class Watch {
+  readonly #target: DataSet;
+  readonly #scope: Scope;
+  readonly #masters = new Map<string, Watched>();
+  /** The keys that have changed, in any database, with the ID of the master that has reported each. */
+  changed = new Map<string, string>();
+  /** Slots in which keys may have changed without a report. */
+  readonly gaps = new SlotSet();
+  /** Why a master reports nothing. */
+  refusal: string | undefined;
+  /** Counts the looks at which consumer groups had been used, which servers do not report. */
+  groupUses = 0;
+  #isClosed = false;
+
+  constructor(target: DataSet, scope: Scope) {
+    this.#target = target;
+    this.#scope = scope;
+  }
+
+  /** Resolves when all changes before the call are in `changed` or `gaps`. Throws a TribError. */
+  async catchUp(): Promise<void> {
+    const { shards } = this.#target;
+    for (const [name, { invalidations }] of this.#masters) {
+      if (shards.some((shard) => nameOf(shard) === name)) continue;
+      invalidations?.close();
+      this.#masters.delete(name);
+    }
+    await allEnded(shards.map((shard) => this.#catchUpWith(shard)));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const { invalidations } of this.#masters.values()) invalidations?.close();
+  }
+
+  async #catchUpWith(shard: Shard): Promise<void> {
+    const watched = this.#masters.get(nameOf(shard));
+    if (watched === undefined) return this.#begin(shard);
+    const [groupCalls, isWhole] = await Promise.all([
+      countGroupCalls(this.#target, shard),
+      watched.invalidations?.catchUp() ?? true,
+    ]);
+    if (groupCalls !== watched.groupCalls) this.groupUses++;
+    Object.assign(watched, { shard, groupCalls });
+    if (isWhole) return;
+    watched.invalidations?.close();
+    this.#masters.delete(nameOf(shard));
+    await this.#begin(shard);
+  }
+
+  async #begin(shard: Shard): Promise<void> {
+    const { pool } = this.#target;
+    const groupCalls = await countGroupCalls(this.#target, shard);
+    const listener = pool.separate(shard);
+    const opened = await Invalidations.open(pool.at(shard, writingLane), listener, {
+      ...{ clock: pool.clock, timeoutMs: pool.options.replyTimeoutMs, prefixes: this.#scope.prefixes },
+      onChange: (keys) => this.#onChange(keys, shard.id),
+      onGap: () => this.#addGap(this.#masters.get(nameOf(shard))?.shard ?? shard),
+    }).finally(() => listener.close());
+    const invalidations = opened instanceof ReplyError ? undefined : opened;
+    if (opened instanceof ReplyError) {
+      const reply = `${formatAddress(shard.address)} replied: ${opened.message.replace(/,? with args.*/s, '')}`;
+      if (isUnavailable(opened.message)) throw new ConnectionLost(reply);
+      this.refusal ??= reply;
+    }
+    if (this.#isClosed) invalidations?.close();
+    this.#masters.set(nameOf(shard), { shard, invalidations, groupCalls });
+    // It may have gained slots while nobody listened.
+    const present = (await this.#target.look().finally(() => this.#addGap(shard))).find(
+      ({ id }) => id === shard.id,
+    );
+    if (present !== undefined) this.#addGap(present);
+  }
+
+  #onChange(keys: readonly string[], master: string): void {
+    for (const key of keys) {
+      if (!this.#scope.hasKey(key)) continue;
+      if (this.changed.size < maxChangedKeys) this.changed.set(key, master);
+      else this.gaps.add(keySlot(key));
+    }
+  }
+
+  #addGap({ slots, importing }: Shard): void {
+    this.gaps.addAll(SlotSet.fromRanges(slots));
+    for (const slot of importing) this.gaps.add(slot);
+  }
+}
+
+/** A master that was a replica in between has a new replication ID. */
+function nameOf({ id, position }: Shard): string {
+  return `${id} ${position.id}`;
+}

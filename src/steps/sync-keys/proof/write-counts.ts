@@ -1,0 +1,130 @@
+/**
+ * Counts the calls of write commands on servers. Equal counts prove that nobody has written. Higher ones prove nothing:
+ * a call may have changed no key, or a key outside the sync, and replication and atomic migration count too.
+ */
+import { ifFailed } from '../../../client/command.ts';
+import type { Peer } from '../../../client/peer.ts';
+import { within } from '../../../core/clock.ts';
+import { formatRanges } from '../../../protocol/slots/slot-set.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
+import type { DataSet } from '../../../transfer/live/data-set.ts';
+
+export interface WriteCount {
+  /** Its run ID, replication ID and slots. */
+  readonly master: string;
+  readonly calls: number;
+}
+
+/** An edit is a write that neither restores nor deletes a whole key. */
+export interface EditCounts {
+  readonly nodes: readonly { readonly runId: string; readonly calls: number }[];
+  /** How many edits the sync may have sent since. */
+  readonly own: number;
+}
+
+interface Calls {
+  readonly runId: string;
+  readonly writes: number;
+  readonly edits: number;
+}
+
+const ofResharding = /^(migrate|restore-asking|trimslots)$/;
+const ofWholeKeys = /^(restore|del|unlink|function\b.*)$/;
+/** These change a stream without an invalidation message. A sync sends none of them. */
+const ofGroups = /^x(readgroup|ack|ackdel|nack|claim|autoclaim|setid|group\b.*)$/;
+const options = { timeoutMs: 1000 };
+const replicaTimeoutMs = 300;
+
+/** Leaves out masters that do not tell. */
+export async function countWrites(data: DataSet): Promise<WriteCount[]> {
+  const counts = data.shards.map(async (shard) => {
+    const calls = await callsOn(data, shard);
+    const master = `${calls?.runId} ${shard.position.id} ${formatRanges(shard.slots)}`;
+    return calls === undefined ? [] : [{ master, calls: calls.writes }];
+  });
+  return (await Promise.all(counts)).flat();
+}
+
+export async function isUnwrittenSince(earlier: readonly WriteCount[], data: DataSet): Promise<boolean> {
+  const counts = earlier.length === 0 ? [] : await countWrites(data);
+  const isEqual = ({ master, calls }: WriteCount): boolean =>
+    earlier.some((count) => count.master === master && count.calls === calls);
+  return counts.length === data.shards.length && counts.every(isEqual);
+}
+
+/** False does not prove the contrary. */
+export async function wasWrittenSince(earlier: readonly WriteCount[], data: DataSet): Promise<boolean> {
+  const counts = earlier.length === 0 ? [] : await countWrites(data);
+  return counts.some(({ master, calls }) =>
+    earlier.some((count) => count.master === master && count.calls < calls),
+  );
+}
+
+/** Includes the replicas, since they can become masters. */
+export async function countEdits(data: DataSet): Promise<EditCounts> {
+  const all = await Promise.all(
+    data.shards.flatMap((shard) => [
+      callsOn(data, shard),
+      ...shard.replicas.map((replica) => within(data.pool.clock, replicaTimeoutMs, callsOn(data, replica))),
+    ]),
+  );
+  return {
+    nodes: all.flatMap((calls) => (calls ? [{ runId: calls.runId, calls: calls.edits }] : [])),
+    own: 0,
+  };
+}
+
+/** True if the masters have executed no more edits than the sync has sent. */
+export async function areEditsOwn(earlier: EditCounts | undefined, data: DataSet): Promise<boolean> {
+  let edits = 0;
+  for (const calls of await Promise.all(data.shards.map((shard) => callsOn(data, shard)))) {
+    const before = earlier?.nodes.find(({ runId }) => runId === calls?.runId);
+    if (calls === undefined || before === undefined || calls.edits < before.calls) return false;
+    edits += calls.edits - before.calls;
+  }
+  return edits <= (earlier?.own ?? 0);
+}
+
+/** The calls that may have changed consumer groups. Throws a TribError. */
+export async function countGroupCalls({ pool }: DataSet, master: Peer): Promise<number> {
+  const [reply] = await pool.at(master).pipeline([['INFO', 'commandstats']]);
+  return sumOf([...callsIn(parseInfo(String(reply)))].filter(([name]) => ofGroups.test(name)));
+}
+
+/** Throws a TribError. */
+export async function hasEvicted({ pool, shards }: DataSet): Promise<boolean> {
+  const replies = await Promise.all(shards.map((shard) => pool.at(shard).pipeline([['INFO', 'stats']])));
+  return replies.some(([reply]) => (infoNumber(parseInfo(String(reply)), 'evicted_keys') ?? 0) > 0);
+}
+
+/** Undefined if the node does not tell. */
+function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
+  const client = pool.at(node);
+  const ask = async (): Promise<Calls | undefined> => {
+    const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
+    const info = parseInfo((await client.demandAll(sections, options)).join('\n'));
+    const calls = [...callsIn(info)].filter(([name]) => !ofResharding.test(name));
+    const rows = await client.call(['COMMAND', 'INFO', 'ping', ...calls.map(([name]) => name)], options);
+    // A command that is not listed may be a renamed write.
+    const writes = calls.filter((_, index) => {
+      const row = Array.isArray(rows) ? rows[index + 1] : undefined;
+      return !Array.isArray(row) || /\bwrite\b/.test(String(row[2]));
+    });
+    const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
+    const runId = info.get('run_id');
+    return runId === undefined || calls.length === 0 ? undefined : { runId, writes: sumOf(writes), edits };
+  };
+  return ask().catch(ifFailed(undefined));
+}
+
+/** By command, without those that have failed. */
+function* callsIn(info: InfoFields): Generator<readonly [string, number]> {
+  for (const [field, text] of info) {
+    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(text)?.[1] ?? 0);
+    if (field.startsWith('cmdstat_')) yield [field.slice(8), count('calls') - count('failed_calls')];
+  }
+}
+
+function sumOf(calls: readonly (readonly [string, number])[]): number {
+  return calls.reduce((sum, [, count]) => sum + count, 0);
+}
