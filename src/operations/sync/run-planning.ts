@@ -1,32 +1,20 @@
 /** Plans a sync, and says before the approval what speaks against it. */
 
 import { whyNoStream } from '../../client/replication-link.ts';
-import { findProblems } from '../../cluster/health.ts';
-import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
-import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
-import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { channel } from '../../runtime/channel.ts';
-import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { accessOf, type OperationOptions, type SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
-import type { Admission } from '../../steps/sync-keys/admit.ts';
 import type { Access } from '../../runtime/context.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
-import { type Ends, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
-import { releaseNodes } from '../../steps/sync-keys/release.ts';
+import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
 import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
-import { Scope } from '../../transfer/live/scope.ts';
 import { admitPlanned } from './run-admission.ts';
 
 export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
@@ -151,4 +139,3 @@ function* warningsOf(step: SyncKeys, { source, target }: Ends): Generator<string
   if (step.readsStream && source.shards.some(({ info }) => info.has('min_slaves_good_slaves')))
     yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
 }
-

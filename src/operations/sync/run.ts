@@ -1,35 +1,24 @@
 /** Copies a cluster or server to another cluster while applications write to it, and releases it after a cutover. */
 
-import { whyNoStream } from '../../client/replication-link.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Selection, savedSelection } from '../../core/selection.ts';
+import { expectSystemError } from '../../core/expected-errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withTools } from '../../engine/with-tools.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
-import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { versionOf } from '../../protocol/text/server-replies.ts';
+import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { channel } from '../../runtime/channel.ts';
 import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { accessOf, type OperationOptions, type SeededOptions } from '../../runtime/options.ts';
+import { accessOf, type OperationOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
-import { admit, type Start } from '../../steps/sync-keys/admit.ts';
 import { releaseCutovers } from '../../steps/sync-keys/checkpoint.ts';
-import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
-import { type Ends, type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
+import { type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
 import { releaseNodes } from '../../steps/sync-keys/release.ts';
-import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
-import { lackingDatabases } from '../../survey/databases.ts';
-import { clocksBetween } from '../../transfer/clock-warnings.ts';
-import { emptyDatabase } from '../../transfer/live/from-db.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { planSync, type SyncOptions } from './run-planning.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
-import { reasonOf } from '../../core/file-errors.ts';
 
 export type { SyncOptions };
 

@@ -1,6 +1,5 @@
 /** Keeps the progress of a sync in a file, so that the same command continues after a crash, and a cutover stays final. */
 
-import { type SavedUsage, schemaOfUsage } from './usage.ts';
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -19,6 +18,7 @@ import type { KeyName } from '../../transfer/write/entries.ts';
 import type { Ends, SourceAddress } from './ends.ts';
 import type { LedgerState } from './proof/ledger.ts';
 import type { EditCounts, WriteCount } from './proof/write-counts.ts';
+import { type SavedUsage, schemaOfUsage } from './usage.ts';
 
 const CHECKPOINT_VERSION = 1;
 

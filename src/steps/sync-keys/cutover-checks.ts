@@ -6,7 +6,7 @@
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoDatabases, infoVolatileKeys } from '../../protocol/text/info.ts';
+import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import { roughly } from '../../runtime/jobs/job-text.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';

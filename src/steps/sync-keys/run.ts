@@ -20,8 +20,8 @@ import type { Inspection } from './inspect.ts';
 import { SourceLock } from './lock.ts';
 import { Watch } from './proof/watch.ts';
 import { Syncer } from './syncer.ts';
-import { warnOfUsage } from './watch-usage.ts';
 import { needsInspection, takeOver } from './take-over.ts';
+import { warnOfUsage } from './watch-usage.ts';
 
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;

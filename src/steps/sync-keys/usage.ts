@@ -2,11 +2,12 @@
  * Collects from the writes of a single server what a cluster would refuse: commands and transactions with keys of
  * several slots, and other databases than 0. Pure.
  */
-import { swapDatabase } from '../../transfer/live/from-db.ts';
+
 import * as v from 'valibot';
 import { integer } from '../../core/schema.ts';
 import type { SourceUsage } from '../../plan/reports.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey, type Scope } from '../../transfer/live/scope.ts';
 import type { Position } from '../../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
