@@ -1,5 +1,4 @@
 /** Compares the copies of a watched master's data. Sentinels choose by priority first, so they may promote an old one. Pure. */
-import { infoNumber } from '../protocol/text/info.ts';
 import {
   type Group,
   nameOf,
@@ -73,17 +72,29 @@ export interface Diverged {
   readonly isFuller: boolean;
 }
 
-/** Those with the most keys first. Only in a check, which has the INFO of the master. */
+/** Those with the most keys first. */
 export function divergedReplicas({ master, replicas }: WatchedMaster): Diverged[] {
-  const { info, keyCount = 0, replicationId } = master.view ?? {};
-  if (info === undefined) return [];
-  const uptimeSeconds = infoNumber(info, 'uptime_in_seconds') ?? Number.POSITIVE_INFINITY;
+  if (master.view === undefined) return [];
+  const { keyCount, replicationId, former, uptimeSeconds = Number.POSITIVE_INFINITY } = master.view;
   return unlinkedWithKeys(replicas, [replicationId]).flatMap((replica) => {
-    const isFormer = info.get('master_replid2') === replica.view?.replicationId;
-    if (isFormer && offsetOf(replica) < (infoNumber(info, 'second_repl_offset') ?? 0)) return [];
+    const isFormer = former !== undefined && former.replicationId === replica.view?.replicationId;
     const hasRestarted = uptimeSeconds <= (replica.view?.linkDownSeconds ?? 0) + 1;
-    return [{ replica, isFuller: (isFormer || hasRestarted) && isMuchMore(keysOf(replica), keyCount) }];
+    const hasMore = isMuchMore(keysOf(replica), keyCount);
+    // Servers remember only one former history, but offsets go on through any number of failovers.
+    const isEarlier = offsetOf(replica) < (former?.endOffset ?? 0);
+    if (isEarlier && (isFormer || !(hasRestarted || hasMore))) return [];
+    return [{ replica, isFuller: (isFormer || hasRestarted) && hasMore }];
   });
+}
+
+/** Replicas with keys that their master, which answers, would overwrite by other data. */
+export function endangeredReplicas(watched: WatchedMaster): Server[] {
+  const { view } = watched.master;
+  if (view === undefined) return [];
+  const loaded = watched.replicas.filter(
+    (one) => isOfUnknownAge(one) && keysOf(one) > 0 && one.view?.replicationId !== view.replicationId,
+  );
+  return [...divergedReplicas(watched).map(({ replica }) => replica), ...loaded];
 }
 
 /** Replicas that have lost their link and are in none of these histories, with the most keys first. */

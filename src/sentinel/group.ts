@@ -79,6 +79,9 @@ export interface ServerView {
   readonly offset: number | undefined;
   /** ID of the history that it replicates: the same for a master and all servers below it. */
   readonly replicationId: string | undefined;
+  /** The history that it had before this one, and the first offset that is not part of it. */
+  readonly former?: { readonly replicationId: string; readonly endOffset: number } | undefined;
+  readonly uptimeSeconds?: number | undefined;
   /** replica-priority; 0: never promoted. */
   readonly priority: number | undefined;
   readonly keyCount: number;
@@ -90,6 +93,8 @@ export interface ServerView {
   readonly info?: InfoFields | undefined;
   /** Present if a check has found that it holds writes. */
   readonly pause?: Pause | undefined;
+  /** True if a check has waited in vain for a connected replica to apply what its master had. */
+  readonly isStalled?: boolean | undefined;
 }
 
 export interface Server {

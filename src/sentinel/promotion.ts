@@ -2,7 +2,7 @@
 
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { describeLack } from './copies.ts';
+import { describeLack, divergedReplicas } from './copies.ts';
 import {
   type Group,
   latestView,
@@ -12,7 +12,8 @@ import {
   type WatchedMaster,
   watchersOf,
 } from './group.ts';
-import { candidatesIn, whyNotPromoted } from './servers.ts';
+import { candidatesIn, divergence, whyNotPromoted } from './servers.ts';
+import { leaderOf } from './switch.ts';
 
 /** Replicas that may be promoted. Throws a TribError ("unsafe"). */
 export function candidatesFor(
@@ -23,9 +24,10 @@ export function candidatesFor(
 ): Server[] {
   const { name, master } = watched;
   const view = latestView(watchersOf(group, name));
-  if (view?.flags.includes('failover_in_progress') === true)
+  const leader = leaderOf(group, name);
+  if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
-      hint: `Wait for it: trib wait ${formatAddress(group.seed)}`,
+      hint: `${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See trib check ${formatAddress(group.seed)}`,
     });
   if (master.view === undefined && !force)
     throw new TribError('unsafe', `Master ${nameOf(master)} does not answer, so it cannot hand over.`, {
@@ -39,6 +41,33 @@ export function candidatesFor(
     throw new TribError('unsafe', `The Sentinels would not promote ${reasons.join('')}.`);
   if (candidates.length > 0) return candidates;
   throw new TribError('unsafe', `No replica of ${name} can be promoted. ${reasons.join('; ')}`.trim());
+}
+
+/**
+ * For a promotion with the master's help. Throws a TribError ("unsafe") if the master may have lost data that it would
+ * pass on, or if a contender cannot get the last writes.
+ */
+export function refuseHandover(group: Group, watched: WatchedMaster, contenders: readonly Server[]): void {
+  const diverged = divergedReplicas(watched).find(
+    ({ replica, isFuller }) => isFuller || contenders.includes(replica),
+  );
+  if (diverged !== undefined) {
+    const { message, cure } = divergence(group, watched, diverged);
+    throw new TribError('unsafe', message, { hint: `Nothing was changed. ${cure}` });
+  }
+  const unlinked = contenders.filter(({ view }) => view?.linkUp !== true);
+  if (unlinked.length === 0) return;
+  const seed = formatAddress(group.seed);
+  const healthy = candidatesIn(group, watched).find(({ view }) => view?.linkUp === true);
+  const instead =
+    healthy === undefined
+      ? ''
+      : ` To promote a replica that is connected: trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`;
+  throw new TribError(
+    'unsafe',
+    `${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
+    { hint: `Nothing was changed. See trib check ${seed} for the reason.${instead}` },
+  );
 }
 
 /**

@@ -2,7 +2,6 @@
 import { sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,
-  latestView,
   nameOf,
   namesOf,
   type Server,
@@ -12,6 +11,7 @@ import {
 } from './group.ts';
 import { findSentinelProblems, majorityOf, votersOf } from './sentinels.ts';
 import { follows } from './servers.ts';
+import { leaderOf } from './switch.ts';
 
 /** Replication offset that the replicas of each master must reach, by name of the master. */
 export type GroupGoals = ReadonlyMap<string, number>;
@@ -41,7 +41,10 @@ export function missingInGroup(condition: GroupCondition, group: Group, goals: G
       return group.masters.flatMap((watched) => [
         ...missingVotes(group, watched),
         ...disagreeing(group),
-        ...missingServers(group, watched),
+        ...(leaderOf(group, watched.name) === undefined
+          ? []
+          : [`a failover of ${watched.name} is in progress`]),
+        ...missingServers(watched),
       ]);
     case 'converged':
       return [...silences(group), ...disagreeing(group), ...unlisted(group), ...strays(group)];
@@ -53,17 +56,13 @@ export function missingInGroup(condition: GroupCondition, group: Group, goals: G
 }
 
 /** A master that does not serve, and replicas that answer but are not in sync. */
-export function missingServers(group: Group, watched: WatchedMaster): string[] {
+export function missingServers(watched: WatchedMaster): string[] {
   const { name, master } = watched;
   const own = `master ${name} (${nameOf(master)})`;
-  const latest = latestView(watchersOf(group, name));
   return [
     ...(master.view === undefined ? [`${own} does not answer`] : []),
     ...(master.view?.loading === true ? [`${own} is loading its data`] : []),
     ...(master.view?.role === 'replica' ? [`${own} is still a replica`] : []),
-    ...(latest?.flags.includes('failover_in_progress') === true
-      ? [`a failover of ${name} is in progress`]
-      : []),
     ...watched.replicas
       .filter(({ view }) => view !== undefined)
       .flatMap((replica) => behind(replica, watched, undefined)),

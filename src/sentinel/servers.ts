@@ -6,6 +6,7 @@ import { type Address, formatAddress, sameAddress } from '../protocol/text/addre
 import {
   bestCopy,
   contendersAmong,
+  type Diverged,
   describeLack,
   divergedReplicas,
   isOfUnknownAge,
@@ -124,39 +125,41 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
   });
 }
 
+function saveAdvice({ address: { host, port } }: Server): string {
+  return `Save the keys now, and copy the RDB file out of the replica's folder: \`redis-cli -h ${host} -p ${port} save\`.`;
+}
+
+function forceAdvice({ seed }: Group, { name }: WatchedMaster, replica: Server): string {
+  const { host, port } = replica.address;
+  const allow =
+    replica.view?.priority === 0
+      ? `\`redis-cli -h ${host} -p ${port} config set replica-priority 100\`, then `
+      : '';
+  return `${allow}\`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force\``;
+}
+
+/** What `check` and `failover` say about a replica with other data than its master. */
+export function divergence(
+  group: Group,
+  watched: WatchedMaster,
+  { replica, isFuller }: Diverged,
+): GroupFinding {
+  const { name, master } = watched;
+  const counts = `Master ${name} (${nameOf(master)}) has ${keysOf(master)} keys, and ${isFuller ? 'does' : 'may'} not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
+  const nodes = [master, replica];
+  if (!isFuller) {
+    const message = `${counts} Whether the master has lost writes is unknown.`;
+    return found('other-history', 'warning', watched, message, nodes, saveAdvice(replica));
+  }
+  const cure = `${saveAdvice(replica)} To continue with them, which discards what the master has written since: ${forceAdvice(group, watched, replica)}.`;
+  return found('master-lost-data', 'error', watched, counts, nodes, cure);
+}
+
 /** Copies that the next synchronization would overwrite with less data. */
 function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
-  const { name, master } = watched;
-  const failover = `trib failover ${formatAddress(group.seed)}`;
-  const save = ({ address: { host, port } }: Server): string =>
-    `Save the keys now, and copy the RDB file out of the replica's folder: \`redis-cli -h ${host} -p ${port} save\`.`;
-  const promote = (replica: Server): string => {
-    const { host, port } = replica.address;
-    const allow =
-      replica.view?.priority === 0
-        ? `\`redis-cli -h ${host} -p ${port} config set replica-priority 100\`, then `
-        : '';
-    return `${allow}\`${failover} ${nameOf(replica)} --master ${name} --force\``;
-  };
+  const { master } = watched;
   const [diverged] = divergedReplicas(watched);
-  if (diverged !== undefined) {
-    const { replica, isFuller } = diverged;
-    const counts = `Master ${name} (${nameOf(master)}) has ${keysOf(master)} keys, and does not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
-    const nodes = [master, replica];
-    if (!isFuller)
-      return [
-        found(
-          'other-history',
-          'warning',
-          watched,
-          `${counts} Whether the master has lost writes is unknown.`,
-          nodes,
-          save(replica),
-        ),
-      ];
-    const cure = `${save(replica)} To continue with them, which discards what the master has written since: ${promote(replica)}.`;
-    return [found('master-lost-data', 'error', watched, counts, nodes, cure)];
-  }
+  if (diverged !== undefined) return [divergence(group, watched, diverged)];
   const contenders = contendersAmong(candidatesIn(group, watched));
   const lack =
     master.view === undefined && !contenders.some(isOfUnknownAge)
@@ -168,7 +171,7 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
   const cure =
     best === undefined || contenders.includes(best)
       ? keep
-      : `${save(best)} Then promote it: ${promote(best)}. ${keep}`;
+      : `${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
   return [
     found(
       'old-candidate',
@@ -209,7 +212,9 @@ export function whyNotPromoted(
   if (listed === undefined) return 'the Sentinels do not list it';
   if (isDown(listed.flags)) return 'it is down according to the Sentinels';
   if (replica.view.priority === 0) return 'its replica-priority is 0';
-  if (!follows(replica, watched)) return 'it does not follow the master';
+  // trib detaches a replica in this way to keep its data.
+  const isDetached = isSamePlace(replica.view.master, replica.address);
+  if (!follows(replica, watched) && !isDetached) return 'it does not follow the master';
   const limitSeconds = (validDownAfters * (view?.downAfterMs ?? 0)) / 1000;
   const { linkDownSeconds = 0 } = replica.view;
   if (watched.master.view !== undefined && linkDownSeconds > limitSeconds)
@@ -310,6 +315,14 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
     return [found('replica-without-link', 'warning', watched, message, [replica], cure)];
   }
   const lagBytes = (master.view.offset ?? 0) - (view.offset ?? 0);
+  if (view.isStalled === true && lagBytes <= tolerableLagBytes) {
+    const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
+    const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
+    const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
+    const { host, port } = replica.address;
+    const cure = `See its log and its load. If it was paused by mistake: \`redis-cli -h ${host} -p ${port} client unpause\`.`;
+    return [found('replica-behind', 'warning', watched, message, [replica], cure)];
+  }
   if (lagBytes <= tolerableLagBytes) return [];
   const message = `${own} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOf(master)}.`;
   return [found('replica-behind', 'warning', watched, message, [replica], wait)];

@@ -38,6 +38,7 @@ import {
   type ServerView,
   serversOf,
 } from '../sentinel/group.ts';
+import { asAnnounced } from '../sentinel/switch.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { linkDownSeconds } from './ask-node.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
@@ -223,7 +224,9 @@ async function askSentinel(pool: ClientPool, address: Address, timeoutMs: number
       version: versionText(serverInfo),
       runId: serverInfo.get('run_id') ?? '',
       tilt: parseInfo(String(sentinel)).get('sentinel_tilt') === '1',
-      masters: listed.map((fields, index) => masterView(fields, lists[2 * index], lists[2 * index + 1])),
+      masters: listed.map((fields, index) =>
+        asAnnounced(masterView(fields, lists[2 * index], lists[2 * index + 1]), fields.get('failover-state')),
+      ),
     },
   };
 }
@@ -365,6 +368,7 @@ async function askView(
   check?.(serverInfo);
   const isMaster = info.get('role') === 'master';
   const port = infoNumber(info, 'master_port');
+  const endOffset = infoNumber(info, 'second_repl_offset') ?? -1;
   return {
     runId: serverInfo.get('run_id') ?? '',
     role: isMaster ? 'master' : 'replica',
@@ -375,6 +379,8 @@ async function askView(
     loading: ping instanceof ReplyError && isLoading(ping.message),
     offset: infoNumber(info, isMaster ? 'master_repl_offset' : 'slave_repl_offset'),
     replicationId: info.get('master_replid'),
+    former: endOffset < 0 ? undefined : { replicationId: info.get('master_replid2') ?? '', endOffset },
+    uptimeSeconds: infoNumber(serverInfo, 'uptime_in_seconds'),
     priority: infoNumber(info, 'slave_priority'),
     keyCount: infoKeyCount(parseInfo(keyspace)),
     version: versionText(serverInfo),

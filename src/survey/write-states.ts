@@ -1,11 +1,16 @@
-/** Queries whether the masters of a group of Sentinels accept writes. Only reads. */
+/** Queries whether the masters of a group of Sentinels accept writes, and their replicas apply them. Only reads. */
+import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { pollFor } from '../core/clock.ts';
 import { parseInfo } from '../protocol/text/info.ts';
-import type { Group, WatchedMaster } from '../sentinel/group.ts';
+import type { Group, Server, WatchedMaster } from '../sentinel/group.ts';
 import { askPause } from './pauses.ts';
-import { isPassingFailure } from './sentinels.ts';
+import { askServer, isPassingFailure } from './sentinels.ts';
 
-/** Adds to each master that answers what decides whether it accepts writes. */
+/** A replica that works gets the last writes within this time. */
+export const catchUpMs = 1500;
+
+/** Adds to each master that answers what decides whether it accepts writes, and marks its stalled replicas. */
 export async function withWriteStates(pool: ClientPool, group: Group): Promise<Group> {
   const ask = async (watched: WatchedMaster): Promise<WatchedMaster> => {
     const { master } = watched;
@@ -14,7 +19,8 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
     try {
       const info = parseInfo(String(await client.demand(['INFO'])));
       const view = { ...master.view, info, pause: await askPause(client, info, pool.clock) };
-      return { ...watched, master: { ...master, view } };
+      const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
+      return { ...watched, master: { ...master, view }, replicas };
     } catch (error) {
       // It has failed since it answered.
       if (isPassingFailure(error)) return watched;
@@ -22,4 +28,20 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
     }
   };
   return { ...group, masters: await Promise.all(group.masters.map(ask)) };
+}
+
+async function withStall(pool: ClientPool, replica: Server, master: Server): Promise<Server> {
+  const { view } = replica;
+  const { offset: goal = 0, replicationId } = master.view ?? {};
+  if (view?.linkUp !== true || view.replicationId !== replicationId || (view.offset ?? 0) >= goal)
+    return replica;
+  const hasCaughtUp = await pollFor(
+    pool.clock,
+    { timeoutMs: catchUpMs, pauseMs: 10, longestPauseMs: 200 },
+    async () => {
+      const now = await askServer(pool, replica, catchUpMs).catch(ifFailed(undefined));
+      return (now?.offset ?? 0) >= goal ? true : undefined;
+    },
+  );
+  return hasCaughtUp === true ? replica : { ...replica, view: { ...view, isStalled: true } };
 }

@@ -1,11 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { contendersAmong } from '../../src/sentinel/copies.ts';
-import { nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
+import { type MasterView, nameOf, type WatchedMaster } from '../../src/sentinel/group.ts';
 import { findGroupProblems } from '../../src/sentinel/health.ts';
 import { judgeAge } from '../../src/sentinel/promotion.ts';
+import { asAnnounced } from '../../src/sentinel/switch.ts';
 import { type GroupChanges, groupWith } from '../helpers/fakes/groups.ts';
 
 const unlinked = (linkDownSeconds: number, offset = 1000) => ({ linkUp: false, linkDownSeconds, offset });
+const since = (replicationId: string, endOffset: number) => ({ former: { replicationId, endOffset } });
 const dead = { silent: [6379], flags: { 6379: ['master', 's_down'] } };
 
 describe('a forced promotion of the replica on 6380', () => {
@@ -42,6 +44,17 @@ it('expects Sentinels to choose a connected replica over one of the same priorit
   expect(contendersAmong(replicas).map(nameOf)).toEqual(['127.0.0.1:6381']);
 });
 
+it('takes the promoted replica for the master once the leading Sentinel announces it', () => {
+  const group = groupWith({
+    flags: { 6379: ['master', 'failover_in_progress'], 6381: ['slave', 'promoted'] },
+  });
+  const view = group.sentinels[0]?.view?.masters[0] as MasterView;
+  expect(asAnnounced(view, 'wait_promotion')).toBe(view);
+  const announced = asAnnounced(view, 'reconf_slaves');
+  expect([announced, ...announced.replicas].map(({ address }) => address.port)).toEqual([6381, 6380, 6379]);
+  expect(announced.flags).toContain('failover_in_progress');
+});
+
 describe('check', () => {
   it('first names the better copy if the Sentinels would promote an old one', () => {
     const servers = { 6380: unlinked(1), 6381: { ...unlinked(9, 200), priority: 10 } };
@@ -53,22 +66,14 @@ describe('check', () => {
   });
 
   it.each([
-    ['master-lost-data', 'has restarted empty', 0, { uptime_in_seconds: '1' }],
-    [
-      'master-lost-data',
-      'was promoted with old data',
-      500,
-      { master_replid2: 'history', second_repl_offset: '400' },
-    ],
-    ['other-history', 'has restarted with nearly as many keys', 995, { uptime_in_seconds: '1' }],
-    [
-      'replica-without-link',
-      'continues the data',
-      500,
-      { master_replid2: 'history', second_repl_offset: '1001' },
-    ],
+    ['master-lost-data', 'has restarted empty', 0, { uptimeSeconds: 1 }],
+    ['master-lost-data', 'was promoted with old data', 500, since('history', 400)],
+    ['other-history', 'has restarted with nearly as many keys', 995, { uptimeSeconds: 1 }],
+    ['replica-without-link', 'continues the data', 500, since('history', 1001)],
+    ['replica-without-link', 'is two failovers ahead', 1200, since('between', 5000)],
+    ['other-history', 'is two failovers ahead with few keys', 10, since('between', 5000)],
   ])('reports %s if the master %s', (kind, _, keyCount, fields) => {
-    const master = { keyCount, replicationId: 'new', info: new Map(Object.entries(fields)) };
+    const master = { keyCount, replicationId: 'new', ...fields };
     const servers = { 6379: master, 6380: { ...unlinked(2), keyCount: 1000 } };
     const [first] = findGroupProblems(groupWith({ replicas: [6380], servers }));
     expect(first?.kind).toBe(kind);

@@ -6,10 +6,10 @@ import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, parseAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, Tools } from '../../runtime/options.ts';
-import { contendersAmong } from '../../sentinel/copies.ts';
+import { contendersAmong, endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
-import { candidatesFor, judgeAge, prioritiesFor } from '../../sentinel/promotion.ts';
+import { candidatesFor, judgeAge, prioritiesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { atAddress } from '../../survey/named-node.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 
@@ -36,7 +36,7 @@ export async function* failoverGroup(
   const candidates = candidatesFor(group, watched, chosen, force);
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
-  // Without --force the replica must catch up first.
+  if (!force) refuseHandover(group, watched, contenders);
   const risk = force ? judgeAge(group, watched, contenders, options.allowDataLoss === true) : undefined;
   if (risk !== undefined) yield { type: 'note', severity: 'warning', message: risk };
   const step: SentinelFailover = {
@@ -49,6 +49,13 @@ export async function* failoverGroup(
     isChosen: chosen !== undefined,
     reordered: chosen === undefined ? [] : [...prioritiesFor(chosen, candidates).keys()].map(refOf),
     force,
+    kept: endangeredReplicas(watched)
+      .filter((replica) => contenders.includes(replica))
+      .map((replica) => ({
+        id: replica.id,
+        replicationId: replica.view?.replicationId ?? '',
+        keyCount: keysOf(replica),
+      })),
   };
   const { host, port } = group.seed;
   const seed = { host, port };

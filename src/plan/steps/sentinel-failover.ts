@@ -3,6 +3,13 @@ import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
+/** A replica with keys that its master would overwrite. */
+export interface KeptCopy {
+  readonly id: string;
+  readonly replicationId: string;
+  readonly keyCount: number;
+}
+
 export interface SentinelFailover {
   readonly kind: 'sentinel-failover';
   readonly sentinels: readonly Address[];
@@ -19,6 +26,8 @@ export interface SentinelFailover {
   readonly reordered: readonly NodeRef[];
   /** Do not wait for the master. Writes that the replica has not received are lost. */
   readonly force: boolean;
+  /** Contenders that are to be promoted with the data that they have now. */
+  readonly kept?: readonly KeptCopy[] | undefined;
 }
 
 export const sentinelFailoverKind: StepKind<SentinelFailover> = {
@@ -31,6 +40,7 @@ export const sentinelFailoverKind: StepKind<SentinelFailover> = {
     isChosen: flag,
     reordered: nodes,
     force: flag,
+    kept: v.optional(v.array(v.object({ id: text, replicationId: text, keyCount: v.number() }))),
   }),
   describe: ({ contenders, master }) =>
     `let the Sentinels promote ${contenders.length > 1 ? 'one of ' : ''}${contenders.map(nameOfRef).join(', ')} in place of ${formatAddress(master)}`,

@@ -4,48 +4,43 @@
  * successor is promoted.
  */
 
-import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import { delay, pollFor } from '../../core/clock.ts';
+import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { instanceAddress, parseInstances } from '../../protocol/text/sentinel.ts';
-import { hasNoGoodReplica, pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
-import { type Access, defaultJoinTimeoutMs } from '../../runtime/context.ts';
-import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import { pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
+import type { Access, StepContext } from '../../runtime/context.ts';
+import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
+import { catchUpMs } from '../../survey/write-states.ts';
 import { disconnectClients } from '../disconnect-clients.ts';
+import { FailoverOrder, type Sentinels } from './order.ts';
 import { rewriteConfig } from './settings.ts';
-import { WritePause } from './write-pause.ts';
+import { lastSpanMs, WritePause } from './write-pause.ts';
 
-const catchUpMs = 1500;
-/** Once a master is down, a Sentinel wants recent INFO of the replicas, and needs a moment to get it. */
-const freshInfoMs = 3000;
 const pollMs = 10;
-/** A replica that hangs must not hide that another one was promoted. */
-const replyMs = 500;
 
 export interface PromotionRequest {
   /** Replicas that the Sentinels prefer, which must have all writes. */
   readonly contenders: readonly Server[];
   /** All replicas that could be promoted. */
   readonly candidates: readonly Server[];
-  readonly sentinel: Peer;
+  readonly sentinels: Sentinels;
   /** Do not involve the master. */
   readonly force: boolean;
 }
 
 /**
  * Returns the new master. Throws a TribError, also if writes were lost; warns if that is unknown. Writes continue if
- * nothing was promoted.
+ * nothing was promoted, and nothing can be any more.
  */
 export async function promote(
-  { name, master }: WatchedMaster,
-  { contenders, candidates, sentinel, force }: PromotionRequest,
-  access: Access,
+  watched: WatchedMaster,
+  { contenders, candidates, sentinels, force }: PromotionRequest,
+  access: StepContext,
 ): Promise<Address> {
+  const { master } = watched;
   const { pool, emit } = access;
   // A pause of all commands would stop the Sentinels too.
   const pauses = !force && master.view !== undefined && pausesWritesAlone(versionFrom(master.view));
@@ -57,15 +52,12 @@ export async function promote(
   try {
     if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
     pause?.prolong();
-    const start = (): Promise<string | undefined> => startFailover({ name, master }, pool.at(sentinel));
-    let refusal: string | undefined;
-    await pollFor(access.clock, { timeoutMs: force ? freshInfoMs : 0, pauseMs: 200 }, async () => {
-      refusal = await start();
-      return refusal !== undefined && hasNoGoodReplica(refusal) ? undefined : true;
-    });
-    if (refusal !== undefined)
-      throw new TribError('unsafe', `${nameOf(sentinel)} refused the failover: ${refusal}`);
-    successor = await untilPromoted(name, candidates, pool.at(sentinel), access);
+    const order = new FailoverOrder(watched, sentinels, access);
+    await order.give(force);
+    const promoted = await order.untilPromoted(candidates);
+    if (promoted === undefined)
+      throw stillUnderWay(watched, sentinels.leader, (await pause?.leave()) === true);
+    successor = promoted;
     const isDemoted = master.view !== undefined && (await demote(master, successor, force, access));
     wasPaused = pause?.holds === true;
     if (isDemoted) await rewriteConfig(master, 'its role as the master', access);
@@ -141,7 +133,7 @@ async function untilCaughtUp(
       if (clock.monotonicMs() > deadlineMs) {
         const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
         throw new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
-          hint: `Nothing was promoted. Try again when it has caught up, or see trib check.`,
+          hint: 'Nothing was promoted. See trib check for the reason, or name another replica.',
         });
       }
       await delay(clock, pollMs);
@@ -150,60 +142,18 @@ async function untilCaughtUp(
   return goal;
 }
 
-/** Returns the reply of a Sentinel that refuses. */
-async function startFailover(
-  watched: Pick<WatchedMaster, 'name' | 'master'>,
-  sentinel: NodeClient,
-): Promise<string | undefined> {
-  const command = ['SENTINEL', 'FAILOVER', watched.name];
-  const [reply] = await sentinel.pipeline([command]).catch(async (error: unknown) => {
-    if (!(error instanceof ConnectionLost)) throw error;
-    // The failover may have begun, and then the master must stay paused.
-    try {
-      return (await hasBegun(watched, sentinel)) ? [] : await sentinel.pipeline([command]);
-    } catch (cause) {
-      if (!(cause instanceof TribError)) throw cause;
-      throw new TribError(cause.code, cause.message, { cause, hint: mayHaveBegun(sentinel) });
-    }
-  });
-  return reply instanceof ReplyError ? reply.message : undefined;
-}
-
-async function hasBegun(
-  { name, master }: Pick<WatchedMaster, 'name' | 'master'>,
-  sentinel: NodeClient,
-): Promise<boolean> {
-  const [listed = new Map()] = parseInstances([await sentinel.demand(['SENTINEL', 'MASTER', name])]);
-  return (
-    /failover_in_progress/.test(listed.get('flags') ?? '') ||
-    !sameAddress(instanceAddress(listed), master.address)
+function stillUnderWay({ name, master }: WatchedMaster, leader: Peer, isPaused: boolean): TribError {
+  const { host, port } = master.address;
+  const cli = `redis-cli -h ${host} -p ${port}`;
+  const writes = isPaused
+    ? `Writes to ${nameOf(master)} stay paused for ${lastSpanMs / 60_000} minutes, because a promotion would discard them.`
+    : `If it does, the writes that ${nameOf(master)} accepts from then on are lost.`;
+  const unpause = isPaused ? ` Only then end the pause: ${cli} client unpause` : '';
+  return new TribError(
+    'timeout',
+    `A failover of ${name} is under way: ${nameOf(leader)} has the order, and may still promote a replica. ${writes}`,
+    {
+      hint: `End the process of that Sentinel, or wait for it. If a replica has become a master, make the old one follow it: ${cli} replicaof HOST PORT.${unpause}`,
+    },
   );
-}
-
-function mayHaveBegun(sentinel: NodeClient): string {
-  return `If a replica is promoted after all, writes to the old master are lost until it is a replica. See the log of the Sentinel, and trib check ${nameOf(sentinel)}`;
-}
-
-/** Returns the first candidate that is a master. Throws a TribError ("timeout"). */
-async function untilPromoted(
-  name: string,
-  candidates: readonly Server[],
-  sentinel: NodeClient,
-  { pool, clock }: Access,
-): Promise<Server> {
-  const promoted = await pollFor(clock, { timeoutMs: defaultJoinTimeoutMs, pauseMs: pollMs }, async () => {
-    const views = await Promise.all(
-      candidates.map((server) => askServer(pool, server, replyMs).catch(ifFailed(undefined))),
-    );
-    const seen = candidates[views.findIndex((view) => view?.role === 'master')];
-    if (seen !== undefined || !views.includes(undefined)) return seen;
-    // The Sentinel learns of the promotion up to a second later.
-    const asking = sentinel.call(['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', name], { timeoutMs: replyMs });
-    const announced = String(await asking.catch(ifFailed('')));
-    return candidates.find(({ address }) => announced === `${address.host},${address.port}`);
-  });
-  if (promoted !== undefined) return promoted;
-  throw new TribError('timeout', `trib saw none of ${namesOf(candidates)} become a master.`, {
-    hint: mayHaveBegun(sentinel),
-  });
 }

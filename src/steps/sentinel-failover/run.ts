@@ -1,17 +1,20 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
 import { delay } from '../../core/clock.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { Conflict } from '../../runtime/conflict.ts';
 import type { StepContext } from '../../runtime/context.ts';
-import { contendersAmong } from '../../sentinel/copies.ts';
+import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.ts';
-import { candidatesFor } from '../../sentinel/promotion.ts';
+import { candidatesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
+import { leaderOf } from '../../sentinel/switch.ts';
 import { isPassingFailure, peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
+import { KeptData } from './kept-data.ts';
 import { prefer } from './priority.ts';
 import { promote } from './promotion.ts';
 import { ServerSettings } from './settings.ts';
@@ -25,29 +28,40 @@ export async function sentinelFailover(
   const { pool, emit } = context;
   const group = await surveyGroup(pool, step.sentinels);
   const watched = findMasterNamed(group, name);
-  const [first] = watchersOf(group, name);
+  const watchers = watchersOf(group, name);
+  const [first, ...others] = watchers;
   const chosen = step.isChosen ? watched.replicas.find(({ id }) => id === step.contenders[0]?.id) : undefined;
   if (first === undefined || !sameAddress(watched.master.address, step.master) || (step.isChosen && !chosen))
     throw new Conflict(`The servers of ${name} have changed since the plan was made.`, {
       hint: 'Nothing was changed. Run the command again.',
     });
   const candidates = candidatesFor(group, watched, chosen, force);
+  const contenders = contendersAmong(candidates, chosen);
+  if (!force) refuseHandover(group, watched, contenders);
   const sentinel = peerOfSentinel(first.sentinel);
   emit({ type: 'failover-started', master: name });
   const settings = new ServerSettings(context);
+  const kept = new KeptData(watched, step.kept ?? [], context);
   let isRestored = false;
+  let isPromoted = false;
   try {
+    await kept.protect();
     if (chosen !== undefined && !(await prefer(chosen, { name, candidates, sentinel }, settings, context))) {
       emit({ type: 'note', severity: 'note', message: 'Nothing was promoted.' });
       return step;
     }
-    const contenders = contendersAmong(candidates, chosen);
-    const successor = await promote(watched, { contenders, candidates, sentinel, force }, context);
+    await kept.refuseOverwritten();
+    const sentinels = { leader: sentinel, others: others.map((other) => peerOfSentinel(other.sentinel)) };
+    const successor = await promote(watched, { contenders, candidates, sentinels, force }, context);
+    isPromoted = true;
     // A replica that had no link before will hardly get one now.
     const broken = watched.replicas.filter(
-      ({ view }) => view?.linkUp === false && watched.master.view !== undefined,
+      ({ address, view }) =>
+        view?.linkUp === false && watched.master.view !== undefined && !sameAddress(address, successor),
     );
-    await untilAgreed(step, { successor, broken }, context);
+    const seeds = watchers.map((watcher) => watcher.sentinel.address);
+    const master = await untilAgreed({ name, seeds, successor, broken }, context);
+    kept.refuseReplaced(master);
     if (chosen !== undefined && !sameAddress(chosen.address, successor))
       throw new TribError(
         'failed',
@@ -56,9 +70,10 @@ export async function sentinelFailover(
     emit({
       type: 'note',
       severity: 'note',
-      message: `${formatAddress(successor)} is the master of ${name} now.`,
+      message: `${formatAddress(successor)} is the master of ${name} now.${force ? ` It has ${counted(keysOf(master), 'key')}.` : ''}`,
     });
   } finally {
+    if (!isPromoted) kept.warnOfDetached();
     isRestored = await settings.restore();
   }
   if (isRestored) return 'done';
@@ -66,18 +81,24 @@ export async function sentinelFailover(
 }
 
 interface Outcome {
+  readonly name: string;
+  /** All Sentinels, because the one that led the failover may have stalled since. */
+  readonly seeds: readonly Address[];
   readonly successor: Address;
   /** Replicas that are not waited for. */
   readonly broken: readonly Server[];
 }
 
-/** Waits until all Sentinels know the new master, and all replicas follow it. An interruption does not end this. */
-async function untilAgreed(step: SentinelFailover, outcome: Outcome, context: StepContext): Promise<void> {
+/**
+ * Waits until all Sentinels know the new master, and all replicas follow it. Returns the new master. An interruption
+ * does not end this.
+ */
+async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Server> {
   const { clock, emit, joinTimeoutMs } = context;
   const deadlineMs = clock.monotonicMs() + joinTimeoutMs;
   for (;;) {
-    const example = await whyUnsettled(step, outcome, context);
-    if (example === undefined) return;
+    const example = await settledMaster(outcome, context);
+    if (typeof example !== 'string') return example;
     if (clock.monotonicMs() > deadlineMs)
       throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${example}.`);
     emit({ type: 'waiting', missing: 1, example });
@@ -85,24 +106,34 @@ async function untilAgreed(step: SentinelFailover, outcome: Outcome, context: St
   }
 }
 
-async function whyUnsettled(
-  { name, sentinels }: SentinelFailover,
-  { successor, broken }: Outcome,
-  { pool }: StepContext,
-): Promise<string | undefined> {
+/** Returns the new master, or what is still missing. */
+async function settledMaster(
+  { name, seeds, successor, broken }: Outcome,
+  { pool, emit }: StepContext,
+): Promise<Server | string> {
   try {
-    const group = await surveyGroup(pool, sentinels);
+    const group = await surveyGroup(pool, seeds);
     const unaware = watchersOf(group, name).filter(({ view }) => !sameAddress(view.address, successor));
     if (unaware.length > 0)
       return `${namesOf(unaware.map(({ sentinel }) => sentinel))} does not know the new master yet`;
-    const watched = group.masters.find((master) => master.name === name);
-    if (watched === undefined) return undefined;
-    const replicas = watched.replicas.filter(
-      ({ address }) => !broken.some((other) => sameAddress(other.address, address)),
-    );
-    return missingServers(group, { ...watched, replicas })[0];
+    const watched = findMasterNamed(group, name);
+    const isBroken = ({ address, view }: Server): boolean =>
+      view?.linkUp !== true && broken.some((other) => sameAddress(other.address, address));
+    const [missing] = missingServers({
+      ...watched,
+      replicas: watched.replicas.filter((one) => !isBroken(one)),
+    });
+    if (missing !== undefined) return missing;
+    const leader = leaderOf(group, name);
+    if (leader === undefined) return watched.master;
+    const awaited = watched.replicas.filter(isBroken);
+    if (awaited.length === 0) return `a failover of ${name} is in progress`;
+    const message = `${namesOf(awaited)} is not connected to the new master. ${nameOf(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
+    emit({ type: 'note', severity: 'warning', message });
+    return watched.master;
   } catch (error) {
-    if (isPassingFailure(error)) return error.message.replace(/\.$/, '');
+    if (isPassingFailure(error) || (error instanceof TribError && error.code === 'connect'))
+      return error.message.replace(/\.$/, '');
     throw error;
   }
 }

@@ -8,13 +8,15 @@ import { nameOf } from '../../sentinel/group.ts';
 /** Sentinels send PUBLISH to the master, which waits like a write, so after a long pause they take it for down. */
 const spanMs = 3000;
 const renewEveryMs = 1000;
-const longestMs = 15_000;
+/** Time for the operator to end a failover that trib could not. */
+export const lastSpanMs = 300_000;
 
 export class WritePause {
   readonly #client: NodeClient;
   readonly #access: Access;
   /** Monotonic time until which no write has passed or will. */
   #untilMs = Number.POSITIVE_INFINITY;
+  #isLeft = false;
   #renewal: Timer | undefined;
   #renewing: Promise<unknown> = Promise.resolve();
 
@@ -35,18 +37,24 @@ export class WritePause {
     if (this.holds) this.#untilMs = sentMs + spanMs;
   }
 
-  /** For the time after the failover was ordered, when the master is to be replaced anyway. */
+  /** For as long as a failover can promote a replica: it would lack every later write. */
   prolong(): void {
-    const { clock } = this.#access;
-    const startMs = clock.monotonicMs();
-    this.#renewal = clock.every(renewEveryMs, () => {
-      if (clock.monotonicMs() - startMs < longestMs) this.#renewing = this.begin().catch(ifFailed(null));
+    this.#renewal = this.#access.clock.every(renewEveryMs, () => {
+      this.#renewing = this.begin().catch(ifFailed(null));
     });
+  }
+
+  /** Lets the pause outlast trib by `lastSpanMs`. False if the master does not accept that. */
+  async leave(): Promise<boolean> {
+    const pausing = this.#client.demand(['CLIENT', 'PAUSE', lastSpanMs, 'WRITE'], { repeatable: true });
+    this.#isLeft = await pausing.then(() => true, ifFailed(false));
+    return this.#isLeft;
   }
 
   async end(): Promise<void> {
     this.#renewal?.cancel();
     await this.#renewing;
+    if (this.#isLeft) return;
     if ((await this.#client.call(['CLIENT', 'UNPAUSE'], { repeatable: true }).catch(ifFailed(null))) !== null)
       return;
     const message = `${nameOf(this.#client)} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${spanMs / 1000} s.`;

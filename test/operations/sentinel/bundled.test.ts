@@ -67,5 +67,5 @@ it('trib failover does not take the offset of an earlier history for all writes'
     'a write to the restarted master',
   );
   const { code, stderr } = await trib(['failover', sentinels[0]?.address ?? '']);
-  expect([code, stderr]).toEqual([5, expect.stringContaining('has not synchronized with its master')]);
+  expect([code, stderr]).toEqual([5, expect.stringContaining('not continue the data of its replica')]);
 });

@@ -1,0 +1,88 @@
+/** Keeps a master that has lost its data from overwriting the replica that is to replace it, and proves the result. */
+import { TribError } from '../../core/errors.ts';
+import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
+import type { Access } from '../../runtime/context.ts';
+import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
+import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
+import { askServer } from '../../survey/sentinels.ts';
+
+const lookForFiles = 'Look for the keys in the files of the servers, and in backups.';
+
+export class KeptData {
+  readonly #watched: WatchedMaster;
+  readonly #copies: readonly KeptCopy[];
+  readonly #access: Access;
+  readonly #detached: Server[] = [];
+
+  /** `copies`: as the plan saw them, which may be long ago. */
+  constructor(watched: WatchedMaster, copies: readonly KeptCopy[], access: Access) {
+    this.#watched = watched;
+    this.#copies = copies;
+    this.#access = access;
+  }
+
+  /**
+   * Makes each copy a replica of itself: that ends its synchronization, and the Sentinels still read its priority and
+   * promote it. If they do not, they attach it again after their failover-timeout. Throws a TribError if it is too late.
+   */
+  async protect(): Promise<void> {
+    const { pool, emit } = this.#access;
+    for (const [replica, copy] of this.#replicas()) {
+      if (replica.view?.replicationId !== copy.replicationId) continue;
+      const { host, port } = replica.address;
+      try {
+        await pool.at(replica).demand(['REPLICAOF', host, port], { repeatable: true });
+        this.#detached.push(replica);
+      } catch (error) {
+        if (!(error instanceof TribError)) throw error;
+        const message = `trib could not stop ${nameOf(replica)} from copying its master: ${error.message}`;
+        emit({ type: 'note', severity: 'warning', message });
+      }
+    }
+    await this.refuseOverwritten();
+  }
+
+  /** Before the promotion. Throws a TribError. */
+  async refuseOverwritten(): Promise<void> {
+    for (const [replica, copy] of this.#replicas()) {
+      const { replicationId, keyCount, loading } = await askServer(this.#access.pool, replica);
+      if (replicationId === copy.replicationId && !loading) continue;
+      throw new TribError(
+        'failed',
+        `${nameOf(replica)} has copied its master in the meantime: it had ${copy.keyCount} keys, and has ${keyCount} now.`,
+        { hint: `Nothing was promoted. ${lookForFiles}` },
+      );
+    }
+  }
+
+  /** Throws a TribError unless the new master continues the data that it had as a replica. */
+  refuseReplaced(successor: Server): void {
+    const { master, replicas } = this.#watched;
+    const before = replicas.find(({ id }) => id === successor.id);
+    if (before === undefined || keysOf(before) === 0) return;
+    const isApart = endangeredReplicas(this.#watched).includes(before);
+    const histories = [before, ...(isApart ? [] : [master])].map(({ view }) => view?.replicationId);
+    const former = successor.view?.former?.replicationId;
+    if (former !== undefined && histories.includes(former)) return;
+    throw new TribError(
+      'failed',
+      `${nameOf(successor)} was promoted, but its data was replaced before that: it had ${keysOf(before)} keys, and has ${keysOf(successor)} now.`,
+      { hint: lookForFiles },
+    );
+  }
+
+  /** After a failover that has not happened. To attach the copies again would destroy them. */
+  warnOfDetached(): void {
+    for (const replica of this.#detached) {
+      const { host, port } = replica.address;
+      const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: redis-cli -h ${host} -p ${port} save`;
+      this.#access.emit({ type: 'note', severity: 'warning', message });
+    }
+  }
+
+  #replicas(): (readonly [Server, KeptCopy])[] {
+    return this.#copies.flatMap((copy) =>
+      this.#watched.replicas.filter(({ id }) => id === copy.id).map((replica) => [replica, copy] as const),
+    );
+  }
+}
