@@ -62,16 +62,17 @@ describe('the target of a sync', () => {
     expect(await scene.sync()).toMatchObject({ written: 20, isContinued: false });
   });
 
-  it('gets keys again that clients have deleted, and keeps those that they have added', async () => {
+  it('keeps what clients have deleted and added within a pattern', async () => {
     await using scene = await fromServer(bundled);
     const options = { match: 'key:*' };
     await scene.fill(20);
     await scene.sync(options);
     await scene.to.call('DEL', 'key:1');
-    expect(await scene.sync(options)).toMatchObject({ written: 1 });
+    await expect(scene.sync(options)).rejects.toThrow(/would bring back 1 key.*- key:1$/s);
     await scene.to.call('SET', 'key:new', 'x');
     await expect(scene.sync(options)).rejects.toThrow(/Another client.*- key:new/s);
     expect(await scene.sync({ ...options, replaceTarget: true })).toMatchObject({ deleted: 1 });
+    expect(await scene.differences()).toEqual([]);
   });
 
   it('counts as in use if the checkpoint is damaged', async () => {

@@ -67,6 +67,8 @@ export interface Outcome {
   readonly violations: readonly string[];
   readonly log: readonly string[];
   readonly writes: number;
+  /** How often trib asked for --replace-target, although nobody else writes to the target. */
+  readonly questions: number;
 }
 
 export async function searchSync(seed: number, engines: Engines): Promise<Outcome> {
@@ -85,10 +87,18 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
   // A shard may be flushed and fail over while trib is down, which looks like a loss.
   const words = ['sync', ...scene.words, '--yes', '--state-dir', scene.dir, '--allow-data-loss'];
   let running: RunningProgram | undefined;
+  let questions = 0;
+  // trib may say that it cannot check a large key, but never that another client has written.
+  const hasAsked = (stderr = ''): boolean => {
+    if (!stderr.includes('cannot show that nobody else has written')) return false;
+    if (questions++ === 0) words.push('--replace-target');
+    return true;
+  };
   const kill = async (): Promise<void> => {
-    if (running?.hasEnded) violations.push('the sync ended by itself');
+    const hasEnded = running?.hasEnded;
     running?.signal('SIGKILL');
     const ended = await running?.ended;
+    if (hasEnded && !hasAsked(ended?.stderr)) violations.push('the sync ended by itself');
     if (ended !== undefined) log.push(ended.stdout.replace(/^.*>>> Sync/s, 'Sync') + ended.stderr);
     running = undefined;
   };
@@ -101,6 +111,7 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
         stage,
         60_000,
       );
+      if (running.hasEnded) await kill();
       await writers.untilMore(random.below(100));
       const [side, faultsOfSide] = pick(
         [
@@ -122,7 +133,8 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
     }
     await writers.untilMore(random.below(200));
     await kill();
-    const { code, stdout, stderr } = await trib([...words, '--cutover']);
+    const first = await trib([...words, '--cutover']);
+    const { code, stdout, stderr } = hasAsked(first.stderr) ? await trib([...words, '--cutover']) : first;
     log.push(stdout + stderr);
     if (code !== 0) throw new Error(`the cutover ended with ${code}`);
     await until(() => writers.refused > 0, 'the source to refuse a write');
@@ -135,5 +147,5 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
     violations.push(String(error));
     await kill();
   }
-  return { violations, log, writes: writers.writes };
+  return { violations, log, writes: writers.writes, questions };
 }

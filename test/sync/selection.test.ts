@@ -117,7 +117,7 @@ it('chooses the keys of sync, verify and restore on the command line', async () 
   expect(await keysOn(scene)).toEqual(['a:1', 'b:1']);
   const again = await sync(`redis://${source}/2`, '--exclude *tmp --match b:* --match a:* --json');
   expect(JSON.parse(again.stdout)).toMatchObject({ ok: true, written: 0 });
-  expect(readdirSync(scene.dir)).toHaveLength(1);
+  expect(readdirSync(scene.dir).filter((name) => name.endsWith('.json'))).toHaveLength(1);
   expect(await trib(['verify', ...scene.words, ...choice.split(' ')])).toMatchObject({ code: 0 });
   await expect(scene.sync({ fromDb: 2 })).rejects.toMatchObject({ code: 'unsafe' });
 

@@ -1,8 +1,6 @@
 /** The ways in which tools that replay a replication stream lose data or stop. */
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../src/core/clock.ts';
 import { seededRandom } from '../../src/core/random.ts';
-import { Pace } from '../../src/runtime/pace.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -104,14 +102,14 @@ for (const engines of pairs) {
 
     it('brings back a key that expired on the target before its renewal arrived', async () => {
       await using scene = await fromServer(engines);
-      const pace = new Pace(undefined, systemClock);
-      await scene.from.call('SET', 'session', 'x', 'EX', 1000);
-      await scene.follow({ pace });
-      pace.change({ paused: true });
-      await scene.to.call('PEXPIRE', 'session', 1);
+      await scene.fill(1);
+      await scene.from.call('SET', 'session', 'x', 'PX', 1000);
+      await scene.sync();
+      await scene.from.call('SET', 'session', 'x', 'EX', 2000);
       await until(async () => (await scene.to.call('EXISTS', 'session')) === 0, 'the expiry');
-      await scene.from.call('EXPIRE', 'session', 2000);
-      pace.change({ paused: false });
+      // Without this, the counts of the target would spare the comparison.
+      await scene.to.call('DEL', 'no such key');
+      expect(await scene.sync()).toMatchObject({ isContinued: true });
       expect(await scene.differences()).toEqual([]);
     });
 

@@ -12,6 +12,7 @@ export const unitFiles = [
   'core/!(platform)',
   '{transfer/batch-size,transfer/clock-warnings,transfer/copy-difference,transfer/pipelines,runtime/channel,runtime/jobs/pace,runtime/throttle/*,steps/key-queue,engine/side-by-side,engine/judge-keys}',
   'operations/{plans/*,promotion,topology-file,watch/draw,watch/state}',
+  'sync/ledger',
   'node/clients/{acl/rules,pubsub/model}',
   'node/cluster/{atomic/slot-sender,bus/election}',
   'node/commands/*/{arguments,call-timer,histogram,keys,long-double,model,write-stream}',

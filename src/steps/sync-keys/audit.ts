@@ -1,3 +1,4 @@
+/** Checks that both sides have the same keys, and repairs what differs. Compares only names; `trib verify` compares values. */
 import type { StepContext } from '../../runtime/context.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';

@@ -39,7 +39,7 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
   const wasCutOver = checkpoint.cutovers.length > 0;
   const isRisky = wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
   const needsConsent =
-    isRisky && losses.count('delete') * 2 > keys.onTarget && request.allowDataLoss !== true;
+    isRisky && keys.deleted * 2 > keys.onTarget && request.allowDataLoss !== true;
   if (!request.replaceTarget) {
     const hint = `Nothing was changed. ${hintOf(admission.saved, wasCutOver)}`;
     throw losses.refusal(
@@ -73,13 +73,14 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), areEditsOwn: areOwn };
   };
   const judge = new Judge(ledger, target, excuses);
-  const keys = { onSource: 0, onTarget: 0 };
+  const keys = { onSource: 0, onTarget: 0, deleted: 0 };
   const use = async (compared: readonly Compared[]): Promise<void> => {
     const taken = !request.startOver && final.find(({ scope }) => compared.some((key) => scope.has(key)));
     if (taken) throw cutoverIsFinal(`this target (${taken.scope.describe()})`);
     await judge.add(compared);
     keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
+    keys.deleted += compared.filter(({ change }) => change === 'delete').length;
     onKeys?.(compared);
   };
   const comparison = new Comparison(ends);

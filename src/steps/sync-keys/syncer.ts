@@ -104,7 +104,6 @@ export class Syncer {
     for (const data of [ends.source, ends.target])
       data.beforeBatch = (master, commands) =>
         this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
-    ends.source.onRead = (position) => this.#feeds?.noteRead(position);
   }
 
   /** Until now, nothing is saved: the target may have data of others. */
@@ -113,6 +112,7 @@ export class Syncer {
     this.#copies = new OwnCopies({ ends, watch, ledger, target: this.#target, obstacles }, this.#context);
     this.#copies.lost.addAll(SlotSet.fromRanges(this.#saved?.lost ?? []));
     this.#libraries = new Set(libraries);
+    ends.source.onRead = (position) => this.#feeds?.noteRead(position);
     if (!isContinued && this.#saved !== undefined) this.#onGap(SlotSet.fromRanges(allSlots), undefined);
   }
 
@@ -176,7 +176,7 @@ export class Syncer {
 
   /** Throws a TribError ("unsafe") if others have written to the target by now. */
   checkTarget(): Promise<void> {
-    return patiently(this.#context, this.#step.source[0] as Address, () => this.#checkTarget(true));
+    return this.patiently(() => this.#checkTarget(true));
   }
 
   /** Call this after the last round. */
@@ -219,9 +219,9 @@ export class Syncer {
     await context.pace?.untilContinued(context.signal);
     if (!this.isScanning && !this.isUrgent) this.copies.doubtUnwatchedIfDue();
     const startMs = context.clock.monotonicMs();
+    await (this.#feeds?.catchUp() ?? this.ends.source.look());
     await this.#checkTarget(this.isUrgent);
     if (!this.copies.allowsEdits) this.#large.distrust();
-    await (this.#feeds?.catchUp() ?? this.ends.source.look());
     changes.heardMs = startMs;
 
     const markCopied = this.#feeds?.mark();

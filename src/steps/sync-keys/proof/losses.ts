@@ -33,10 +33,6 @@ export class Losses {
     if (example !== undefined) found.examples.push(example);
   }
 
-  count(loss: Loss): number {
-    return this.#found.get(loss)?.count ?? 0;
-  }
-
   get isEmpty(): boolean {
     return this.#found.size === 0;
   }

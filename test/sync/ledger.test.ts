@@ -1,0 +1,110 @@
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { Ledger } from '../../src/steps/sync-keys/proof/ledger.ts';
+import {
+  type Circumstances,
+  editedState,
+  stateOf,
+  verdictOn,
+} from '../../src/steps/sync-keys/proof/verdict.ts';
+import type { Copy } from '../../src/transfer/copy-difference.ts';
+
+const name = { db: 0, key: 'a' };
+const gone: Copy = { object: undefined, expireAtMs: -1 };
+const quiet: Circumstances = {
+  ...{ nowMs: 1_000_000, isReported: false },
+  ...{ mayBeOlder: false, mayBeGone: false, areEditsOwn: false },
+};
+
+function text(value: string, expireAtMs = -1): Copy {
+  return { object: { type: 0, body: Buffer.from([value.length, ...Buffer.from(value)]) }, expireAtMs };
+}
+
+function newFolder(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'trib-ledger-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  return dir;
+}
+
+function write(ledger: Ledger, copy: Copy, isConfirmed = true, key = name): void {
+  ledger.record(key, stateOf(copy));
+  if (isConfirmed) ledger.confirm();
+  ledger.nextRound();
+}
+
+function verdict(ledger: Ledger, copy: Copy | undefined, circumstances: Partial<Circumstances> = {}): string {
+  return verdictOn(copy, ledger.historyOf([name], 'all')[0] ?? [], { ...quiet, ...circumstances });
+}
+
+it('accepts the last confirmed value and later ones, and older ones only after lost writes', () => {
+  const ledger = new Ledger(undefined);
+  expect([verdict(ledger, gone), verdict(ledger, text('x'))]).toEqual(['own', 'foreign']);
+  write(ledger, text('old'));
+  write(ledger, text('confirmed'));
+  write(ledger, text('sent'), false);
+  const copies = [text('sent'), text('confirmed'), text('old'), text('other'), gone];
+  expect(copies.map((copy) => verdict(ledger, copy))).toEqual([
+    'own',
+    'own',
+    'foreign',
+    'foreign',
+    'foreign',
+  ]);
+  const lost = { mayBeOlder: true, mayBeGone: true };
+  expect(copies.map((copy) => verdict(ledger, copy, lost))).toEqual(['own', 'own', 'own', 'foreign', 'own']);
+  expect(ledger.historyOf([name], 'state')[0]).toHaveLength(2);
+});
+
+it('explains an expiry and the shift by MIGRATE, but not EXPIRE or PERSIST', () => {
+  const ledger = new Ledger(undefined);
+  write(ledger, text('x', 2_000_000));
+  expect([verdict(ledger, gone), verdict(ledger, gone, { nowMs: 2_000_000 })]).toEqual(['foreign', 'own']);
+  expect(verdict(ledger, text('x', 2_000_300))).toBe('own');
+  expect(verdict(ledger, text('x', 2_000_300), { isReported: true })).toBe('foreign');
+  expect([verdict(ledger, text('x', 3_000_000)), verdict(ledger, text('x'))]).toEqual(['foreign', 'foreign']);
+});
+
+it('needs other evidence for a key that was edited, or is too large to read', () => {
+  const ledger = new Ledger(undefined);
+  write(ledger, text('x'));
+  expect(verdict(ledger, undefined)).toBe('unknown');
+  ledger.record(name, editedState(false));
+  expect(verdict(ledger, text('xy'))).toBe('unknown');
+  expect(verdict(ledger, text('xy'), { areEditsOwn: true })).toBe('own');
+  expect(verdict(ledger, text('xy'), { areEditsOwn: true, isReported: true })).toBe('foreign');
+});
+
+it('opens its files after a crash in the middle of an entry', () => {
+  const dir = newFolder();
+  const first = new Ledger(dir);
+  write(first, text('one'));
+  first.save();
+  for (const file of readdirSync(dir)) appendFileSync(join(dir, file), 'torn');
+  const second = new Ledger(dir, first.state);
+  write(second, text('two'), false);
+  second.save();
+  const third = new Ledger(dir, second.state);
+  expect(['one', 'two', 'three'].map((value) => verdict(third, text(value)))).toEqual([
+    'own',
+    'own',
+    'foreign',
+  ]);
+});
+
+it.each([true, false])('stays small while one key keeps changing (in files: %s)', (isSaved) => {
+  const dir = newFolder();
+  const ledger = new Ledger(isSaved ? dir : undefined);
+  const idle = Array.from({ length: 200 }, (_, index) => ({ db: 0, key: `idle${index}` }));
+  for (const key of idle) write(ledger, text('idle'), true, key);
+  for (let count = 0; count < 70_000; count++) write(ledger, text(String(count)));
+  ledger.save();
+  ledger.compact();
+  expect(ledger.historyOf([name], 'all')[0]?.length).toBeLessThan(1000);
+  expect(verdict(ledger, text('69999'))).toBe('own');
+  expect(ledger.historyOf(idle, 'state').every(({ length }) => length === 1)).toBe(true);
+  expect(readdirSync(dir).reduce((sum, file) => sum + statSync(join(dir, file)).size, 0)).toBeLessThan(
+    50_000,
+  );
+});

@@ -1,0 +1,152 @@
+import { describe, expect, it } from 'vitest';
+import { releaseSource } from '../../src/operations/sync/run.ts';
+import type { TestNode } from '../../src/testing/index.ts';
+import { describeOn } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { type Engines, fromCluster, fromServer, handOver, moveSlots } from './scene.ts';
+
+const bundled: Engines = ['bundled', 'bundled'];
+const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
+
+describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
+  const engines: Engines = [engine, engine];
+
+  it('continues through failovers and reshards of an untouched target, and then finds one write', async () => {
+    await using scene = await fromServer(engines, [], { masters: 2, replicas: 1 });
+    const change = async (value: string): Promise<void> => {
+      await scene.fill(50, value);
+      for (const line of ['RPUSH list', 'SADD set', 'HSET hash field', 'ZADD zset 1', 'XADD stream * a'])
+        await scene.from.call(...line.split(' '), value);
+      await scene.from.call('SET', 'session', value, 'EX', 9000);
+      await scene.from.call('PFADD', 'visitors', value);
+    };
+    await scene.from.call('RPUSH', 'list', ...jobs);
+    await scene.from.call('SADD', 'set', ...jobs);
+    await change('first');
+    await scene.follow();
+    for (const value of ['second', 'third']) {
+      await change(value);
+      await scene.caughtUp();
+    }
+    await scene.stopFollowing();
+    await change('fourth');
+    const [first, second] = scene.target.masters as [TestNode, TestNode];
+    await moveSlots(first, second, 3000, 'migrate');
+    await moveSlots(second, first, 9000, 'auto');
+    await handOver(scene.target, first);
+    for (const line of ['PFCOUNT visitors', 'DEL nothing', 'SETNX key:1 x'])
+      await scene.to.call(...line.split(' '));
+    expect(await scene.sync()).toMatchObject({ isContinued: true });
+    expect(await scene.differences()).toEqual([]);
+
+    await change('fifth');
+    await scene.to.call('HSET', 'hash', 'field', 'own');
+    await expect(scene.sync()).rejects.toThrow(/would overwrite 1 key:\n {4}- hash$/);
+  });
+
+  it('stops following when another client writes to a copy, but not to another key', async () => {
+    await using scene = await fromServer(engines);
+    const options = { match: 'key:*' };
+    await scene.fill(20);
+    await scene.follow(options);
+    await scene.to.call('SET', 'other', 'x');
+    await scene.to.call('DEL', 'key:none');
+    await scene.caughtUp();
+    await scene.to.call('SET', 'key:1', 'own');
+    await scene.fill(20, 'second');
+    await expect(scene.caughtUp()).rejects.toThrow(/Another client has written.*- key:1$/s);
+    await expect(scene.sync({ ...options, until: 'cutover' })).rejects.toThrow('- key:1');
+    expect(String(await scene.to.call('GET', 'key:1'))).toBe('own');
+    expect(await scene.from.call('INCR', 'a')).toBe(1);
+  });
+
+  it('notices a consumer on the target, which servers do not report', async () => {
+    await using scene = await fromServer(engines);
+    await scene.from.call('XADD', 'jobs', '*', 'a', 1);
+    await scene.from.send('jobs', [['XGROUP', 'CREATE', 'jobs', 'workers', 0]]);
+    await scene.follow();
+    await scene.to.send('jobs', [['XREADGROUP', 'GROUP', 'workers', 'one', 'STREAMS', 'jobs', '>']]);
+    await scene.from.call('XADD', 'jobs', '*', 'a', 2);
+    await expect(scene.caughtUp()).rejects.toThrow('- jobs');
+  });
+});
+
+describe('a sync that cannot watch its target', () => {
+  it('says so, and reads each key before it overwrites it', async () => {
+    await using scene = await fromServer(bundled, [], { masters: 1 });
+    await scene.target.masters[0]?.call('ACL', 'SETUSER', 'default', '-client|tracking');
+    await scene.fill(20);
+    await scene.follow();
+    expect(scene.notes.join()).toContain('cannot watch the target');
+    await scene.to.call('SET', 'key:1', 'own');
+    await scene.fill(20, 'second');
+    await expect(scene.caughtUp()).rejects.toThrow('- key:1');
+    expect(String(await scene.to.call('GET', 'key:1'))).toBe('own');
+  });
+});
+
+describe('--replace-target', () => {
+  it('names what it destroys, covers no later write, and does not follow an emptied source', async () => {
+    await using scene = await fromServer(bundled);
+    await scene.fill(20);
+    await scene.to.call('SET', 'key:1', 'own');
+    await scene.to.call('SET', 'extra', 'own');
+    await expect(scene.sync({ dryRun: true })).rejects.toThrow(
+      /delete 1 key:\n.*extra\n.*overwrite 1 key:\n.*key:1$/,
+    );
+    await scene.follow({ replaceTarget: true });
+    expect(scene.notes.join()).toMatch(/1 key will be deleted:\n.*extra\n.*1 key will be overwritten/);
+    await scene.to.call('SET', 'later', 'own');
+    await expect(scene.caughtUp()).rejects.toThrow('- later');
+
+    await scene.from.call('FLUSHALL');
+    await expect(scene.sync({ replaceTarget: true })).rejects.toThrow('The source has only 0 keys');
+    // The refused run must not have taken the keys for its own.
+    await expect(scene.sync()).rejects.toThrow('- later');
+    expect(await scene.sync({ replaceTarget: true, allowDataLoss: true })).toMatchObject({ deleted: 21 });
+  });
+
+  it('is needed for a function that was loaded on the target since', async () => {
+    await using scene = await fromServer(bundled, [], { masters: 1 });
+    await scene.fill(2);
+    await scene.sync();
+    const code = "#!lua name=own\nredis.register_function('own', function() return 1 end)";
+    await scene.target.masters[0]?.call('FUNCTION', 'LOAD', code);
+    await expect(scene.sync()).rejects.toThrow('would replace or delete: own');
+  });
+});
+
+describe('a cutover', () => {
+  it('is final for its keys after a restart of the source, until a release or a new start', async () => {
+    await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
+    const [master] = scene.source.masters as [TestNode];
+    const restart = async (): Promise<void> => {
+      await master.call('SAVE');
+      await master.restart();
+      await until(
+        async () => (await scene.from.send('a', [['DEL', 'a']])) === 0,
+        'the source to take writes',
+      );
+    };
+    const forced = { replaceTarget: true, allowDataLoss: true };
+    await scene.fill(4);
+    await scene.sync({ until: 'cutover' });
+    for (const key of ['a', 'b', 'c', 'd', 'e']) await scene.to.call('SET', key, 'own');
+    await restart();
+    await expect(scene.sync({ ...forced, until: 'cutover' })).rejects.toThrow(
+      'cutover to this target is complete',
+    );
+    await expect(scene.sync({ ...forced, match: 'key:1' })).rejects.toThrow(
+      /cutover to this target .* is complete/,
+    );
+
+    for await (const _ of releaseSource({ source: [master], stateDir: scene.dir }));
+    await expect(scene.sync({ replaceTarget: true })).rejects.toThrow('most of the 9 keys');
+    expect(await scene.sync({ ...forced, until: 'cutover' })).toMatchObject({ deleted: 5 });
+    await restart();
+    await scene.target.flush();
+    await expect(scene.sync()).rejects.toThrow('is complete');
+    expect(await scene.sync({ startOver: true })).toMatchObject({ written: 4 });
+    expect(await scene.sync()).toMatchObject({ isContinued: true });
+  });
+});
