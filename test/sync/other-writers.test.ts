@@ -106,6 +106,17 @@ describe('--replace-target', () => {
     expect(await scene.sync({ replaceTarget: true, allowDataLoss: true })).toMatchObject({ deleted: 21 });
   });
 
+  it('is needed to bring back a queue that was worked off, but not after a flush', async () => {
+    await using scene = await fromServer(bundled, [], { masters: 1 });
+    await scene.target.flush();
+    await scene.from.call('RPUSH', 'queue', 'job');
+    await scene.sync();
+    await scene.to.call('LPOP', 'queue');
+    await expect(scene.sync()).rejects.toThrow(/bring back 1 key.*- queue/s);
+    await scene.target.flush();
+    expect(await scene.sync()).toMatchObject({ written: 1 });
+  });
+
   it('is needed for a function that was loaded on the target since', async () => {
     await using scene = await fromServer(bundled, [], { masters: 1 });
     await scene.fill(2);

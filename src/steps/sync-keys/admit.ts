@@ -11,7 +11,7 @@ import type { Checkpoint, Cutover, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { compareLibraries, foreignLibraries, librariesOn, merged, refuseLibraries } from './functions.ts';
 import { SourceLock } from './lock.ts';
-import { isUnwrittenSince, wasWrittenSince } from './proof/write-counts.ts';
+import { isUnwrittenSince, wasFlushedSince, wasWrittenSince } from './proof/write-counts.ts';
 
 export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
@@ -52,7 +52,9 @@ export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint
   const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint.found) : [];
   if (!request.replaceTarget) refuseLibraries(libraries);
   if (isUnwritten) return { start: 'continued', saved: found, final, libraries };
-  return { start: isEmpty ? 'new' : 'doubtful', saved: isEmpty ? undefined : found, final, libraries };
+  // An operator flushes a target to start again. An application can empty it too, by working off its only queue.
+  const isNew = isEmpty && (found?.ledger === undefined || (await wasFlushedSince(found.edits, target)));
+  return { start: isNew ? 'new' : 'doubtful', saved: isNew ? undefined : found, final, libraries };
 }
 
 /** Whatever the flags: a script that runs twice must not undo what applications have written since. */

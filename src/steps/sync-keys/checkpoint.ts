@@ -99,7 +99,10 @@ function schemaOfFile() {
       }),
     ),
     edits: v.optional(
-      v.object({ nodes: v.array(v.object({ runId: v.string(), calls: integer() })), own: integer() }),
+      v.object({
+        nodes: v.array(v.object({ runId: v.string(), calls: integer(), flushes: integer() })),
+        own: integer(),
+      }),
     ),
     lost: v.optional(slots),
     libraries: v.optional(v.array(v.string())),

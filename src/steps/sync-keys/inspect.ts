@@ -38,8 +38,7 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
   if (admission.start === 'continued' || (losses.isEmpty && admission.saved !== undefined)) return true;
   const wasCutOver = checkpoint.cutovers.length > 0;
   const isRisky = wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
-  const needsConsent =
-    isRisky && keys.deleted * 2 > keys.onTarget && request.allowDataLoss !== true;
+  const needsConsent = isRisky && keys.deleted * 2 > keys.onTarget && request.allowDataLoss !== true;
   if (!request.replaceTarget) {
     const hint = `Nothing was changed. ${hintOf(admission.saved, wasCutOver)}`;
     throw losses.refusal(

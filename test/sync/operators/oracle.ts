@@ -86,15 +86,20 @@ export class Oracle {
     // The source had it too, as on the way back, so what follows there is its successor.
     if (source.get(key) === target.get(key)) return hasBegun;
     if (![...target.keys()].some(this.#covers)) return hasBegun;
-    const warning = /^.*will be.*$/m.exec(output)?.[0];
-    if (!this.#request.flags.includes('--replace-target') || warning === undefined) return false;
-    const examples = examplesAfter('will be', output);
-    if (mark === deleted || examples.includes(key)) return true;
-    // Where the examples are only some of the keys, the counts must cover all.
-    const counts = warning.replace(/[\d.]+:\d+/g, '').match(/\d+/g) ?? [];
-    const counted = counts.reduce((sum, count) => sum + Number(count), 0);
-    const atStake = differing(source, target).filter((name) => this.#covers(name) && target.has(name));
-    return examples.length > 0 && counted > examples.length && counted >= atStake.length;
+    if (!this.#request.flags.includes('--replace-target')) return false;
+    const fateOf = (name: string): string =>
+      target.has(name) ? (source.has(name) ? 'overwritten' : 'deleted') : 'brought back';
+    const phrase = `will be ${fateOf(key)}`;
+    const examples = examplesAfter(phrase, output);
+    // Where the examples are only some of the keys, the count must cover all that applications have written.
+    const count = Number(new RegExp(`(\\d+) keys ${phrase}`).exec(output)?.[1]);
+    const written = new Set(this.#keptBefore.map((each) => each.key));
+    const atStake = differing(source, target).filter(
+      (name) => this.#covers(name) && written.has(name) && fateOf(name) === fateOf(key),
+    );
+    if (examples.includes(key) || (count > examples.length && count >= atStake.length)) return true;
+    // Without a record of the earlier sync, a deleted key is like one that was never copied.
+    return mark === deleted && hasBegun && !output.includes('Continuing an earlier sync');
   }
 
   #wrongData(run: Run, after: Both): string[] {

@@ -51,17 +51,16 @@ export class Judge {
 
   /** Throws a TribError, after which it can be called again. */
   async finish(): Promise<void> {
-    let left = this.#suspectsAmong(this.#waiting, 'state', false);
-    if (left.length > 0) {
-      const keys = left.map(([key]) => key);
-      left = this.#suspectsAmong(keys, 'all', await hasEvicted(this.#target));
-    }
-    for (const [key, verdict] of left)
+    const evicts =
+      this.#waiting.some(({ change }) => change === 'return') && (await hasEvicted(this.#target));
+    const keys = this.#waiting.filter(({ change }) => !evicts || change !== 'return');
+    const suspects = this.#suspectsAmong(keys, 'state').map(([key]) => key);
+    for (const [key, verdict] of this.#suspectsAmong(suspects, 'all'))
       if (key.change !== 'none') this.losses.add(verdict === 'unknown' ? verdict : key.change, key);
     [this.#waiting, this.#waitingBytes] = [[], 0];
   }
 
-  #suspectsAmong(keys: readonly Compared[], depth: 'state' | 'all', evicts: boolean) {
+  #suspectsAmong(keys: readonly Compared[], depth: 'state' | 'all') {
     const { older, gone, isRefused, areEditsOwn, isReported } = this.#excuses();
     const nowMs = latestTime(this.#target);
     const histories = this.#ledger.historyOf(keys, depth);
@@ -70,7 +69,7 @@ export class Judge {
       const circumstances: Circumstances = {
         ...{ nowMs, areEditsOwn, isReported: isReported?.(key) === true },
         mayBeOlder: older.has(slot) || isRefused(key),
-        mayBeGone: gone.has(slot) || isRefused(key) || evicts,
+        mayBeGone: gone.has(slot) || isRefused(key),
       };
       const verdict = verdictOn(key.copy, histories[index] ?? [], circumstances);
       return verdict === 'own' ? [] : [[key, verdict] as const];

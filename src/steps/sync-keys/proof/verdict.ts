@@ -24,7 +24,7 @@ export interface Circumstances {
   readonly isReported: boolean;
   /** Its master may have lost writes. */
   readonly mayBeOlder: boolean;
-  /** Its master has lost writes, or evicted keys. */
+  /** Its master has lost writes. */
   readonly mayBeGone: boolean;
   /** It is known that nobody else has edited keys. */
   readonly areEditsOwn: boolean;

@@ -17,7 +17,7 @@ export interface WriteCount {
 
 /** An edit is a write that neither restores nor deletes a whole key. */
 export interface EditCounts {
-  readonly nodes: readonly { readonly runId: string; readonly calls: number }[];
+  readonly nodes: readonly { readonly runId: string; readonly calls: number; readonly flushes: number }[];
   /** How many edits the sync may have sent since. */
   readonly own: number;
 }
@@ -26,6 +26,7 @@ interface Calls {
   readonly runId: string;
   readonly writes: number;
   readonly edits: number;
+  readonly flushes: number;
 }
 
 const ofResharding = /^(migrate|restore-asking|trimslots)$/;
@@ -69,7 +70,9 @@ export async function countEdits(data: DataSet): Promise<EditCounts> {
     ]),
   );
   return {
-    nodes: all.flatMap((calls) => (calls ? [{ runId: calls.runId, calls: calls.edits }] : [])),
+    nodes: all.flatMap((calls) =>
+      calls ? [{ runId: calls.runId, calls: calls.edits, flushes: calls.flushes }] : [],
+    ),
     own: 0,
   };
 }
@@ -83,6 +86,14 @@ export async function areEditsOwn(earlier: EditCounts | undefined, data: DataSet
     edits += calls.edits - before.calls;
   }
   return edits <= (earlier?.own ?? 0);
+}
+
+/** True if a master has executed FLUSHALL or FLUSHDB. */
+export async function wasFlushedSince(earlier: EditCounts | undefined, data: DataSet): Promise<boolean> {
+  const before = ({ runId }: Calls): number =>
+    earlier?.nodes.find((node) => node.runId === runId)?.flushes ?? 0;
+  const all = await Promise.all(data.shards.map((shard) => callsOn(data, shard)));
+  return all.some((calls) => calls !== undefined && calls.flushes > before(calls));
 }
 
 /** The calls that may have changed consumer groups. Throws a TribError. */
@@ -111,8 +122,11 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
       return !Array.isArray(row) || /\bwrite\b/.test(String(row[2]));
     });
     const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
+    const flushes = sumOf(writes.filter(([name]) => /^flush(all|db)$/.test(name)));
     const runId = info.get('run_id');
-    return runId === undefined || calls.length === 0 ? undefined : { runId, writes: sumOf(writes), edits };
+    return runId === undefined || calls.length === 0
+      ? undefined
+      : { runId, writes: sumOf(writes), edits, flushes };
   };
   return ask().catch(ifFailed(undefined));
 }
