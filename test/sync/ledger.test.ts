@@ -15,7 +15,7 @@ const name = { db: 0, key: 'a' };
 const gone: Copy = { object: undefined, expireAtMs: -1 };
 const quiet: Circumstances = {
   ...{ nowMs: 1_000_000, isReported: false },
-  ...{ mayBeOlder: false, mayBeGone: false, areEditsOwn: false },
+  ...{ mayBeOlder: false, mayBeGone: false, areEditsOwn: false, mayBeShifted: true },
 };
 
 function text(value: string, expireAtMs = -1): Copy {
@@ -62,6 +62,7 @@ it('explains an expiry and the shift by MIGRATE, but not EXPIRE or PERSIST', () 
   write(ledger, text('x', 2_000_000));
   expect([verdict(ledger, gone), verdict(ledger, gone, { nowMs: 2_000_000 })]).toEqual(['foreign', 'own']);
   expect(verdict(ledger, text('x', 2_000_300))).toBe('own');
+  expect(verdict(ledger, text('x', 2_000_300), { mayBeShifted: false })).toBe('foreign');
   expect(verdict(ledger, text('x', 2_000_300), { isReported: true })).toBe('foreign');
   expect([verdict(ledger, text('x', 3_000_000)), verdict(ledger, text('x'))]).toEqual(['foreign', 'foreign']);
 });

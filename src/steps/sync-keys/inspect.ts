@@ -13,7 +13,7 @@ import { type Compared, Comparison } from './proof/comparison.ts';
 import { type Excuses, Judge } from './proof/judge.ts';
 import { Ledger } from './proof/ledger.ts';
 import { type Losses, replaceHint } from './proof/losses.ts';
-import { areEditsOwn } from './proof/write-counts.ts';
+import { areEditsOwn, mayHaveMigrated } from './proof/write-counts.ts';
 import { lossesSince } from './target.ts';
 
 export interface Inspection {
@@ -65,11 +65,15 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
   const node = target.shards[0]?.address as Address;
   const ledger = new Ledger(checkpoint.dir, saved?.ledger);
   const refused = new Set(saved?.left.keys.map(idOfKey));
-  let areOwn = await areEditsOwn(saved?.edits, target);
+  const statistics = { areEditsOwn: true, mayBeShifted: saved?.left.copy.length !== 0 };
+  const count = async (): Promise<void> => {
+    statistics.areEditsOwn &&= await areEditsOwn(saved?.edits, target);
+    statistics.mayBeShifted ||= await mayHaveMigrated(saved?.marks.map(({ runId }) => runId) ?? [], target);
+  };
   const excuses = (): Excuses => {
     const { older, gone } = lossesSince(saved?.marks ?? [], target.shards);
     for (const slots of [older, gone]) slots.addAll(SlotSet.fromRanges(saved?.lost ?? []));
-    return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), areEditsOwn: areOwn };
+    return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), ...statistics };
   };
   const judge = new Judge(ledger, target, excuses);
   const keys = { onSource: 0, onTarget: 0, deleted: 0 };
@@ -88,10 +92,11 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     if (isRepeated) await look();
     return comparison.advance(use);
   };
+  await patiently(access, node, () => look().then(count));
   while (await patiently(access, node, advance));
   await patiently(access, node, async () => {
     await look();
-    areOwn &&= await areEditsOwn(saved?.edits, target);
+    await count();
     await judge.finish();
   });
   return { losses: judge.losses, keys, hasLedger: !ledger.isEmpty };

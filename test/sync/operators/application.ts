@@ -88,7 +88,8 @@ function commandFor(
 ): { words: Words; mark: string; replaces: (mark: string) => boolean } {
   const type = key.split(':')[1] as string;
   const mark = `<${++writes}>`;
-  const atMs = inTenDaysMs + writes * 1000;
+  // After a reshard, trib takes a difference of up to 5 s for the delay of MIGRATE.
+  const atMs = inTenDaysMs + writes * 10_000;
   if (kind === 'delete') return { words: ['DEL', key], mark: deleted, replaces: () => true };
   if (kind === 'expire') return { words: ['PEXPIREAT', key, atMs], mark: ` ${atMs} `, replaces: isExpiry };
   if (kind === 'overwrite' && type === 'string')

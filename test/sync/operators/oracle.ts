@@ -97,7 +97,11 @@ export class Oracle {
     const atStake = differing(source, target).filter(
       (name) => this.#covers(name) && written.has(name) && fateOf(name) === fateOf(key),
     );
-    if (examples.includes(key) || (count > examples.length && count >= atStake.length)) return true;
+    // The source may have changed the key since, and with it its fate.
+    const isNamed = ['overwritten', 'deleted', 'brought back'].some((fate) =>
+      examplesAfter(`will be ${fate}`, output).includes(key),
+    );
+    if (isNamed || (count > examples.length && count >= atStake.length)) return true;
     // Without a record of the earlier sync, a deleted key is like one that was never copied.
     return mark === deleted && hasBegun && !output.includes('Continuing an earlier sync');
   }

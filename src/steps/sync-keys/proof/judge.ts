@@ -18,6 +18,7 @@ export interface Excuses {
   /** The target has not accepted the last value of the key. */
   readonly isRefused: (name: KeyName) => boolean;
   readonly areEditsOwn: boolean;
+  readonly mayBeShifted: boolean;
   readonly isReported?: (name: KeyName) => boolean;
 }
 
@@ -61,13 +62,13 @@ export class Judge {
   }
 
   #suspectsAmong(keys: readonly Compared[], depth: 'state' | 'all') {
-    const { older, gone, isRefused, areEditsOwn, isReported } = this.#excuses();
+    const { older, gone, isRefused, areEditsOwn, mayBeShifted, isReported } = this.#excuses();
     const nowMs = latestTime(this.#target);
     const histories = this.#ledger.historyOf(keys, depth);
     return keys.flatMap((key, index) => {
       const slot = keySlot(key.key);
       const circumstances: Circumstances = {
-        ...{ nowMs, areEditsOwn, isReported: isReported?.(key) === true },
+        ...{ nowMs, areEditsOwn, mayBeShifted, isReported: isReported?.(key) === true },
         mayBeOlder: older.has(slot) || isRefused(key),
         mayBeGone: gone.has(slot) || isRefused(key),
       };

@@ -102,7 +102,8 @@ export class OwnCopies {
    * have written. `isHurried`: clients wait, so leave out what only a later run needs.
    */
   async check(isHurried: boolean): Promise<void> {
-    const { looks } = this.#ends.target;
+    const { looks, shards, pool } = this.#ends.target;
+    for (const shard of shards) this.#context.pace?.throttle.noteOwn(pool.at(shard), ['PING', 'SUBSCRIBE']);
     const keepEvidence = isHurried || !this.allowsEdits ? undefined : await this.edited.collectEvidence();
     await this.#watch.catchUp();
     await this.#judgeReported();
@@ -141,7 +142,14 @@ export class OwnCopies {
 
   #newJudge(isReported: Excuses['isReported'] = () => false): Judge {
     const isRefused = (name: KeyName): boolean => this.#obstacles.has(name);
-    const excuses = { older: this.lost, gone: this.lost, isRefused, isReported, areEditsOwn: true };
+    const excuses = {
+      older: this.lost,
+      gone: this.lost,
+      isRefused,
+      isReported,
+      areEditsOwn: true,
+      mayBeShifted: true,
+    };
     return new Judge(this.ledger, this.#ends.target, () => excuses);
   }
 
@@ -186,11 +194,14 @@ export class OwnCopies {
     const { source, target, scope } = this.#ends;
     const shards = await target.look();
     const open = new Set(shards.flatMap(({ migrating, importing }) => [...migrating, ...importing]));
-    const isReported = ({ key }: KeyName): boolean => {
+    // Decided at once, since a redirection changes the router, but not what is known about moves.
+    const reported = new Set<string>();
+    for (const [key, master] of this.#usesDatabases ? [] : changed) {
       const slot = keySlot(key);
       const isMoving = open.has(slot) || target.hasMoved(slot, this.#looks[0]);
-      return !isMoving && !this.#usesDatabases && target.router.of(slot)?.id === changed.get(key);
-    };
+      if (!isMoving && target.router.of(slot)?.id === master) reported.add(key);
+    }
+    const isReported = ({ key }: KeyName): boolean => reported.has(key);
     const databases = [...new Set([0, ...source.databases, ...target.databases])];
     const names = databases
       .filter((db) => scope.hasDatabase(db))

@@ -26,6 +26,8 @@ export interface Circumstances {
   readonly mayBeOlder: boolean;
   /** Its master has lost writes. */
   readonly mayBeGone: boolean;
+  /** MIGRATE may have moved it. */
+  readonly mayBeShifted: boolean;
   /** It is known that nobody else has edited keys. */
   readonly areEditsOwn: boolean;
 }
@@ -94,12 +96,17 @@ function isAbsenceOwn(history: readonly Written[], { nowMs, isReported, mayBeGon
   );
 }
 
-function matches(found: KeyState, written: Written, { nowMs, isReported }: Circumstances): boolean {
+function matches(
+  found: KeyState,
+  written: Written,
+  { nowMs, isReported, mayBeShifted }: Circumstances,
+): boolean {
   if (written.kind !== 'value') return false;
   const isRestless = hasChanged(written, nowMs);
   if (isRestless ? found.part !== written.part : found.whole !== written.whole) return false;
   if (found.expireAtMs === -1 || written.expireAtMs === -1) return found.expireAtMs === written.expireAtMs;
-  return Math.abs(found.expireAtMs - written.expireAtMs) <= (isReported && !isRestless ? 0 : maxShiftMs);
+  const toleranceMs = mayBeShifted && (!isReported || isRestless) ? maxShiftMs : 0;
+  return Math.abs(found.expireAtMs - written.expireAtMs) <= toleranceMs;
 }
 
 function hasExpired({ expireAtMs }: Written, nowMs: number): boolean {

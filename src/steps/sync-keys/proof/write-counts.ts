@@ -96,6 +96,18 @@ export async function wasFlushedSince(earlier: EditCounts | undefined, data: Dat
   return all.some((calls) => calls !== undefined && calls.flushes > before(calls));
 }
 
+/** False if the masters are still these processes, and MIGRATE has never given them a key. Throws a TribError. */
+export async function mayHaveMigrated(
+  runIds: readonly string[],
+  { pool, shards }: DataSet,
+): Promise<boolean> {
+  const all = await Promise.all(shards.map((shard) => pool.at(shard).pipeline([['INFO', 'commandstats']])));
+  return (
+    shards.some(({ info }) => !runIds.includes(info.get('run_id') ?? '')) ||
+    all.some(([reply]) => /cmdstat_(restore-asking|config\|resetstat):/.test(String(reply)))
+  );
+}
+
 /** The calls that may have changed consumer groups. Throws a TribError. */
 export async function countGroupCalls({ pool }: DataSet, master: Peer): Promise<number> {
   const [reply] = await pool.at(master).pipeline([['INFO', 'commandstats']]);
