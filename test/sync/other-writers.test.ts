@@ -128,6 +128,22 @@ describe('--replace-target', () => {
 });
 
 describe('a cutover', () => {
+  it('can be repeated after a release, unless applications have written to the target', async () => {
+    await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
+    const cutOverAndRelease = async (): Promise<void> => {
+      await scene.sync({ until: 'cutover' });
+      for await (const _ of releaseSource({ source: scene.source.addresses, stateDir: scene.dir }));
+    };
+    await scene.fill(4);
+    await cutOverAndRelease();
+    await scene.fill(2, 'second');
+    await cutOverAndRelease();
+    expect(await scene.differences()).toEqual([]);
+    await scene.to.call('DEL', 'key:3');
+    for (const startOver of [false, true])
+      await expect(scene.sync({ startOver })).rejects.toThrow(/would bring back 1 key.*- key:3$/s);
+  });
+
   it('is final for its keys after a restart of the source, until a release or a new start', async () => {
     await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
     const [master] = scene.source.masters as [TestNode];
@@ -148,11 +164,11 @@ describe('a cutover', () => {
       'cutover to this target is complete',
     );
     await expect(scene.sync({ ...forced, match: 'key:1' })).rejects.toThrow(
-      /cutover to this target .* is complete/,
+      'cutover to this target is complete',
     );
 
     for await (const _ of releaseSource({ source: [master], stateDir: scene.dir }));
-    await expect(scene.sync({ replaceTarget: true })).rejects.toThrow('most of the 9 keys');
+    await expect(scene.sync({ replaceTarget: true })).rejects.toThrow('5 of the 9 keys');
     expect(await scene.sync({ ...forced, until: 'cutover' })).toMatchObject({ deleted: 5 });
     await restart();
     await scene.target.flush();

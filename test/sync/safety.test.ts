@@ -301,7 +301,7 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     for (const node of scene.source.nodes)
       for (const setting of Object.entries(config))
         expect(await node.call('CONFIG', 'GET', setting[0])).toEqual(setting);
-    await expect(scene.sync()).rejects.toThrow('since its cutover');
+    expect(await scene.sync()).toMatchObject({ written: 1, isContinued: true });
   });
 
   it('releases the source if the cutover runs out of time', async () => {

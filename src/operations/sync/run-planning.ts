@@ -1,6 +1,7 @@
 /** Plans a sync, and says before the approval what speaks against it. */
 
 import { whyNoStream } from '../../client/replication-link.ts';
+import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
@@ -11,6 +12,7 @@ import type { SeededOptions } from '../../runtime/options.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
 import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
 import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
@@ -48,7 +50,7 @@ export async function planSync(
   const step = await planStep(options, masters, ends);
   const { start, saved } = await admitPlanned(step, ends, options, access);
   if (start === 'complete') return step;
-  for (const message of warningsOf(step, ends)) warn(message);
+  for await (const message of warningsOf(step, ends)) warn(message);
   if (step.until === 'cutover') {
     const node = step.source[0] as Address;
     for (const message of await planCutover(ends, (read) => patiently(access, node, read))) warn(message);
@@ -132,10 +134,12 @@ async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
   }
 }
 
-function* warningsOf(step: SyncKeys, { source, target }: Ends): Generator<string> {
+async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGenerator<string> {
   if (!step.readsStream)
     yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
   yield* clocksBetween(source.clocks, target.clocks);
-  if (step.readsStream && source.shards.some(({ info }) => info.has('min_slaves_good_slaves')))
+  const strict = source.shards.find(({ info }) => info.has('min_slaves_good_slaves'));
+  if (!step.readsStream || strict === undefined) return;
+  if (!isLocked((await askSettings(source.pool.at(strict), lockSettings)) ?? new Map()))
     yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
 }

@@ -47,7 +47,7 @@ export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint
     if (!isComplete) throw cutoverIsFinal();
     return { start: 'complete', saved: undefined, final, libraries: [] };
   }
-  const found = request.startOver || checkpoint.found?.cutover === 'done' ? undefined : checkpoint.found;
+  const found = request.startOver ? undefined : resumable(checkpoint.found);
   const isUnwritten = found !== undefined && (await isUnwrittenSince(found.writes ?? [], target));
   const libraries = request.functions ? await librariesToGiveUp(ends, checkpoint.found) : [];
   if (!request.replaceTarget) refuseLibraries(libraries);
@@ -57,11 +57,18 @@ export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint
   return { start: isNew ? 'new' : 'doubtful', saved: isNew ? undefined : found, final, libraries };
 }
 
+/** After a release, only a ledger can show that the applications have left the target alone. */
+function resumable(saved: Progress | undefined): Progress | undefined {
+  if (saved?.cutover !== 'done') return saved;
+  return saved.ledger && { ...saved, cutover: undefined, writes: undefined };
+}
+
 /** Whatever the flags: a script that runs twice must not undo what applications have written since. */
-export function cutoverIsFinal(keys = 'this target'): TribError {
+export function cutoverIsFinal(scope?: Scope): TribError {
+  const keys = scope?.hasPatterns ? ` of the ${scope.describe()}` : '';
   return new TribError(
     'unsafe',
-    `The cutover to ${keys} is complete, so applications may be writing to it.`,
+    `The cutover${keys} to this target is complete, so applications may be writing to it.`,
     {
       hint: 'Nothing was changed. If they are back on the source, run the command with --release first. For a new start, add --start-over.',
     },

@@ -35,11 +35,15 @@ const nearlyEmpty = 0.1;
 export async function inspect(inspection: Inspection, access: Access): Promise<boolean> {
   const { request, checkpoint, admission } = inspection;
   const { losses, keys, hasLedger } = await compare(inspection, access);
-  if (admission.start === 'continued' || (losses.isEmpty && admission.saved !== undefined)) return true;
+  if (admission.start === 'continued') return true;
+  const isContinued = losses.isEmpty && admission.saved !== undefined;
   const wasCutOver = checkpoint.cutovers.length > 0;
-  const isRisky = wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
+  // A sync that only continues follows its source, also through FLUSHALL.
+  const isRisky = isContinued
+    ? checkpoint.found?.cutover === 'done'
+    : wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
   const needsConsent = isRisky && keys.deleted * 2 > keys.onTarget && request.allowDataLoss !== true;
-  if (!request.replaceTarget) {
+  if (!isContinued && !request.replaceTarget) {
     const hint = `Nothing was changed. ${hintOf(admission.saved, wasCutOver)}`;
     throw losses.refusal(
       hasLedger ? losses.cause : headingOf(losses, keys.onTarget, inspection),
@@ -51,12 +55,12 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
       ? 'Applications were cut over to this target'
       : `The source has only ${counted(keys.onSource, 'key')}`;
     throw losses.refusal(
-      `${why}, and most of the ${counted(keys.onTarget, 'key')} of the target would be lost.`,
+      `${why}, and ${keys.deleted} of the ${counted(keys.onTarget, 'key')} of the target would be deleted.`,
       'Nothing was changed. Check that the source is the right one, and still has its data. To delete these keys, add --allow-data-loss.',
     );
   }
   if (!losses.isEmpty) access.emit({ type: 'note', severity: 'warning', message: losses.warning });
-  return false;
+  return isContinued;
 }
 
 async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, access: Access) {
@@ -79,8 +83,12 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
   const keys = { onSource: 0, onTarget: 0, deleted: 0 };
   const use = async (compared: readonly Compared[]): Promise<void> => {
     const taken = !request.startOver && final.find(({ scope }) => compared.some((key) => scope.has(key)));
-    if (taken) throw cutoverIsFinal(`this target (${taken.scope.describe()})`);
+    if (taken) throw cutoverIsFinal(taken.scope);
     await judge.add(compared);
+    // Without a ledger, any key that the target lacks may be one that applications have deleted since the cutover.
+    for (const key of ledger.isEmpty ? compared : [])
+      if (key.change === 'return' && checkpoint.cutovers.some(({ scope }) => scope.has(key)))
+        judge.losses.add('return', key, false);
     keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
     keys.deleted += compared.filter(({ change }) => change === 'delete').length;

@@ -30,7 +30,6 @@ import { copyLibraries } from './functions.ts';
 import { LargeKeys } from './large-keys.ts';
 import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
-import { removeLedger } from './proof/ledger.ts';
 import { OwnCopies } from './proof/own-copies.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
@@ -182,10 +181,7 @@ export class Syncer {
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
     if (this.#copies === undefined) return;
-    if (this.#cutover === 'done') {
-      this.#save(await countWrites(this.ends.source));
-      removeLedger(this.#checkpoint.dir, this.copies.ledger.state);
-    }
+    if (this.#cutover === 'done') this.#save(await countWrites(this.ends.source));
     // After a cutover that ran out of time, a round may still write.
     else if (!this.isUrgent && !this.copies.hasGaps)
       this.#save(await within(this.#context.clock, endMs, this.#countOwnWrites().catch(leaveToNextRun)));

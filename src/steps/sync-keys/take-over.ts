@@ -27,7 +27,9 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   const { dir, found } = checkpoint;
   const { saved } = admission;
   const fresh = new Ledger(dir);
-  const keepsAll = request.replaceTarget || saved?.ledger === undefined;
+  // After a cutover and the way back, keys can be equal to the source without being in the ledger.
+  const kept = found?.cutover === 'done' ? undefined : saved?.ledger;
+  const keepsAll = request.replaceTarget || kept === undefined;
   const adopt = (keys: readonly Compared[]): void => {
     for (const key of keys)
       if (key.change !== 'return') fresh.record(key, key.copy ? stateOf(key.copy) : editedState(true));
@@ -47,9 +49,9 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   if (request.startOver)
     for (const cutover of admission.final)
       if (ends.scope.isSameAs(cutover.scope.selection)) saveIfPossible(cutover.release);
-  if (isContinued && saved?.ledger !== undefined) {
+  if (isContinued && kept !== undefined) {
     removeLedger(dir, fresh.state);
-    return { isContinued, ledger: new Ledger(dir, saved.ledger), libraries };
+    return { isContinued, ledger: new Ledger(dir, kept), libraries };
   }
   removeLedger(dir, found?.ledger);
   fresh.confirm();

@@ -56,8 +56,11 @@ export class Judge {
       this.#waiting.some(({ change }) => change === 'return') && (await hasEvicted(this.#target));
     const keys = this.#waiting.filter(({ change }) => !evicts || change !== 'return');
     const suspects = this.#suspectsAmong(keys, 'state').map(([key]) => key);
-    for (const [key, verdict] of this.#suspectsAmong(suspects, 'all'))
-      if (key.change !== 'none') this.losses.add(verdict === 'unknown' ? verdict : key.change, key);
+    for (const [key, verdict] of this.#suspectsAmong(suspects, 'all')) {
+      if (key.change === 'none') continue;
+      const isUnchecked = verdict === 'unknown' && key.change !== 'return';
+      this.losses.add(isUnchecked ? 'unknown' : key.change, key, verdict === 'foreign');
+    }
     [this.#waiting, this.#waitingBytes] = [[], 0];
   }
 

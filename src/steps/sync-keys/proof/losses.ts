@@ -11,7 +11,7 @@ const maxExamples = 10;
 const texts = {
   delete: [(keys: string) => `delete ${keys}`, 'deleted'],
   overwrite: [(keys: string) => `overwrite ${keys}`, 'overwritten'],
-  return: [(keys: string) => `bring back ${keys} that the target no longer has`, 'brought back'],
+  return: [(keys: string) => `bring back ${keys} that the target lacks`, 'brought back'],
   unknown: [
     (keys: string) => `overwrite ${keys} whose size keeps trib from checking for changes`,
     'overwritten unchecked',
@@ -23,7 +23,11 @@ export type Loss = keyof typeof texts;
 export class Losses {
   readonly #found = new Map<Loss, { count: number; readonly examples: string[] }>();
 
-  add(loss: Loss, name: KeyName): void {
+  #isProven = false;
+
+  /** `isProven`: another client has certainly written the key. */
+  add(loss: Loss, name: KeyName, isProven: boolean): void {
+    this.#isProven ||= isProven;
     const found = this.#found.get(loss) ?? { count: 0, examples: [] };
     this.#found.set(loss, found);
     const example = found.count < maxExamples ? nameOfKey(name) : undefined;
@@ -39,10 +43,9 @@ export class Losses {
 
   /** Why keys are not taken for copies, if the ledger was asked about them. */
   get cause(): string {
-    const isProven = [...this.#found.keys()].some((loss) => loss !== 'unknown');
-    return isProven
-      ? 'Another client has written to the target.'
-      : 'trib cannot show that nobody else has written to the target.';
+    if (this.#isProven) return 'Another client has written to the target.';
+    const why = this.#found.has('return') ? ' After its restart, a lost key looks like a deleted one.' : '';
+    return `trib cannot show that nobody else has written to the target.${why}`;
   }
 
   refusal(heading: string, hint: string): TribError {

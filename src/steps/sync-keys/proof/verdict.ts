@@ -32,7 +32,7 @@ export interface Circumstances {
   readonly areEditsOwn: boolean;
 }
 
-/** "unknown": there is no fingerprint to compare with, and no other evidence. */
+/** "unknown": there is no fingerprint and no other evidence, or a restart may have lost the key. */
 export type Verdict = 'own' | 'foreign' | 'unknown';
 
 /** MIGRATE adds its own delay to an expiry. */
@@ -55,9 +55,9 @@ export function verdictOn(
   history: readonly Written[],
   circumstances: Circumstances,
 ): Verdict {
-  if (copy !== undefined && copy.object === undefined)
-    return isAbsenceOwn(history, circumstances) ? 'own' : 'foreign';
   const { isReported, mayBeOlder, areEditsOwn } = circumstances;
+  if (copy !== undefined && copy.object === undefined)
+    return isAbsenceOwn(history, circumstances) ? 'own' : mayBeOlder ? 'unknown' : 'foreign';
   const candidates = mayBeOlder ? history : latestOf(history);
   const found = copy && stateOf(copy);
   if (found !== undefined && candidates.some((written) => matches(found, written, circumstances)))
