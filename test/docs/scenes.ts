@@ -147,7 +147,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
 
   'docs/migrating.md': {
     steps: {
-      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379 --dry-run': {
+      'trib sync 10.0.1.1:6379 --from 10.0.0.1:6379 --cutover --dry-run': {
         before: [
           createCluster(threeRemote),
           createCluster(addresses('10.0.1.', 3, 6379)),

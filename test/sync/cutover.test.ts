@@ -47,7 +47,7 @@ describe('the preflight of a cutover', () => {
     await scene.sync({ ...some, dryRun: true });
     expect(scene.notes).toContainEqual(expect.stringContaining(`are not copied: ${uncopied}`));
     await scene.sync(some);
-    expect(scene.notes).toContainEqual(expect.stringContaining(`have no copy: ${uncopied}`));
+    expect(scene.notes).toContainEqual(expect.stringContaining(`this sync has not copied: ${uncopied}`));
   });
 
   it('refuses a target whose clock would lose keys, also those written after the plan', async () => {

@@ -159,6 +159,9 @@ describe('a cutover', () => {
     await scene.fill(4);
     await scene.sync({ until: 'cutover' });
     for (const key of ['a', 'b', 'c', 'd', 'e']) await scene.to.call('SET', key, 'own');
+    await expect(scene.sync({ ...forced, stateDir: undefined })).rejects.toThrow(
+      'A cutover has locked the source',
+    );
     await restart();
     await expect(scene.sync({ ...forced, until: 'cutover' })).rejects.toThrow(
       'cutover to this target is complete',

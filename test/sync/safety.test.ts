@@ -287,6 +287,8 @@ describeOn(['bundled', 'valkey-9'], (engine) => {
     await scene.follow();
     await scene.fill(400, 'x'.repeat(10_000));
     await expect(scene.caughtUp()).rejects.toThrow(/has evicted \d+ keys/);
+    // These evictions do not make it a cache.
+    await expect(scene.sync({ until: 'cutover' })).rejects.toThrow('it would evict keys');
   });
 
   it('locks the replicas of the source too, and releases all with their former settings', async () => {

@@ -44,6 +44,9 @@ export function withCaches(plan: Plan, { flows }: Facts): Plan {
 
 function isCache(server: Server, flows: readonly Flow[]): boolean {
   const memory = memoryOf(server.info);
+  // Applications will use the target of a sync in place of its source, and an earlier run may have filled it.
+  const synced = flows.filter(({ way, target }) => way === 'sync' && target === server);
+  if (synced.some(({ source }) => !source || memoryOf(source.info).evictedKeys === 0)) return false;
   if (isFullCache(memory)) return true;
   const moves = flows.filter(({ step, keys }) => step.kind === 'move-slots' && keys > 0);
   const own = moves.filter(({ target }) => target === server);

@@ -52,7 +52,7 @@ export async function runSync(
   await runChange(session, { output, flags, question }, async function* (options) {
     if (request.stateDir === undefined) {
       const message =
-        'Without HOME or --state-dir the progress is not saved, so another run will need a full copy.';
+        'Without HOME or --state-dir the progress is not saved, so another run will need --replace-target and a full copy.';
       yield { type: 'note', severity: 'warning', message };
     }
     for await (const event of sync({ ...options, ...request })) {

@@ -1,7 +1,6 @@
 /** Plans a sync, and says before the approval what speaks against it. */
 
 import { whyNoStream } from '../../client/replication-link.ts';
-import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
@@ -9,10 +8,10 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import type { Access } from '../../runtime/context.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
+import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
 import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
 import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
-import { askSettings } from '../../survey/ask-settings.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
@@ -138,8 +137,9 @@ async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGener
   if (!step.readsStream)
     yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
   yield* clocksBetween(source.clocks, target.clocks);
-  const strict = source.shards.find(({ info }) => info.has('min_slaves_good_slaves'));
-  if (!step.readsStream || strict === undefined) return;
-  if (!isLocked((await askSettings(source.pool.at(strict), lockSettings)) ?? new Map()))
+  const isStrict = source.shards.some(({ info }) => info.has('min_slaves_good_slaves'));
+  if (isStrict && (await isSourceLocked(source)))
+    yield 'The source refuses writes: a cutover has locked it. --release ends that.';
+  else if (step.readsStream && isStrict)
     yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
 }

@@ -15,6 +15,9 @@ import { isUnwrittenSince, wasFlushedSince, wasWrittenSince } from './proof/writ
 
 export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
+const howToReopen =
+  'If they are back on the source, run the command with --release first. For a new start, add --start-over.';
+
 export type Request = Pick<SyncKeys, 'until' | 'replaceTarget' | 'startOver' | 'functions'>;
 
 export interface Admission {
@@ -70,9 +73,28 @@ export function cutoverIsFinal(scope?: Scope): TribError {
     'unsafe',
     `The cutover${keys} to this target is complete, so applications may be writing to it.`,
     {
-      hint: 'Nothing was changed. If they are back on the source, run the command with --release first. For a new start, add --start-over.',
+      hint: `Nothing was changed. ${howToReopen}`,
     },
   );
+}
+
+/**
+ * For a run that would give up keys of the target. Throws a TribError ("unsafe") if a cutover has locked the source,
+ * and no record says to which target: it may have run on another machine.
+ */
+export async function refuseUnrecordedCutover({ source }: Ends, { final }: Admission): Promise<void> {
+  if (final.length > 0 || !(await isSourceLocked(source))) return;
+  throw new TribError(
+    'unsafe',
+    'A cutover has locked the source, so applications may be writing to this target, which has keys.',
+    { hint: `Nothing was changed. ${howToReopen}` },
+  );
+}
+
+/** False if the masters do not tell. Throws a TribError. */
+export async function isSourceLocked({ shards, pool }: DataSet): Promise<boolean> {
+  const all = await Promise.all(shards.map((shard) => askSettings(pool.at(shard), lockSettings)));
+  return all.some((settings) => settings !== undefined && isLocked(settings));
 }
 
 /** A restart ends the lock too, so only the process that was locked can show a release from another machine. */

@@ -103,7 +103,7 @@ export async function cutOver(
   for (const { node, reason } of replicas)
     warn(`${formatAddress(node)} will accept writes if it becomes a master. ${reason}`);
   if (uncopied !== undefined)
-    warn(`The source now also refuses writes to keys that have no copy: ${uncopied}.`);
+    warn(`The source now also refuses writes to keys that this sync has not copied: ${uncopied}.`);
   return stoppedMs;
 }
 

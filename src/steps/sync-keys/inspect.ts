@@ -6,7 +6,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { Access } from '../../runtime/context.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
-import { type Admission, cutoverIsFinal, type Request } from './admit.ts';
+import { type Admission, cutoverIsFinal, type Request, refuseUnrecordedCutover } from './admit.ts';
 import type { Checkpoint, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
@@ -50,6 +50,7 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
       needsConsent ? hint.replace(/\.$/, ' and --allow-data-loss.') : hint,
     );
   }
+  if (!isContinued && !request.startOver) await refuseUnrecordedCutover(inspection.ends, admission);
   if (needsConsent) {
     const why = wasCutOver
       ? 'Applications were cut over to this target'

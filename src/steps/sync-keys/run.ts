@@ -103,6 +103,7 @@ class Sync {
     const syncer = this.#syncer;
     const reporting = clock.every(reportEveryMs, () => this.#report());
     try {
+      await this.#takeOver();
       // An earlier run was killed while it locked the source, so nobody was told to switch.
       if (syncer.cutover === 'begun')
         emit({
@@ -110,7 +111,6 @@ class Sync {
           severity: 'warning',
           message: await giveUp(new SourceLock(syncer.ends.source), syncer),
         });
-      await this.#takeOver();
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();

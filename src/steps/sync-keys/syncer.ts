@@ -398,7 +398,7 @@ export class Syncer {
       write();
     } catch (error) {
       this.#warn(
-        `Cannot save the progress in ${this.#checkpoint.dir}: ${reasonOf(error)}. Another run will need a full copy. To save it elsewhere, use --state-dir.`,
+        `Cannot save the progress in ${this.#checkpoint.dir}: ${reasonOf(error)}. Another run will not know the keys of the target as its copies, nor of a cutover. To save it elsewhere, use --state-dir.`,
       );
     }
   }

@@ -190,7 +190,11 @@ describeOnRedis7('addresses', (redis7) => {
       let behind = one;
       const tunnel = at((await network.relay(() => behind.port)).port);
       expect((await trib(sync(tunnel, '--once'))).code).toBe(0);
-      const file = join(live.dir, 'state', readdirSync(join(live.dir, 'state'))[0] ?? '');
+      const file = join(
+        live.dir,
+        'state',
+        readdirSync(join(live.dir, 'state')).find((name) => name.endsWith('.json')) ?? '',
+      );
       writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), source: [tunnel] }));
       behind = other;
       expect((await trib(sync(tunnel, '--once'))).code).toBe(5);

@@ -2,9 +2,12 @@
  * Records a fingerprint of each value before a sync writes it, so that the sync can later tell its own copies from what
  * others wrote, whatever has happened to the nodes of the target. Keys are recorded as hashes too.
  */
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { TribError } from '../../../core/errors.ts';
 import { expectSystemError } from '../../../core/expected-errors.ts';
+import { reasonOf } from '../../../core/file-errors.ts';
 import { makeFolder } from '../../../core/make-folder.ts';
 import { systemRandom } from '../../../core/random.ts';
 import { hashOfText } from '../../../protocol/rdb/fingerprint.ts';
@@ -101,8 +104,23 @@ export class Ledger {
     for (const part of this.#parts) part.save();
   }
 
-  /** For each key its entries, the newest first. Throws the system's error. */
+  /** For each key its entries, the newest first. Throws a TribError. */
   historyOf(names: readonly KeyName[], depth: Depth): Written[][] {
+    try {
+      return this.#historyOf(names, depth);
+    } catch (error) {
+      expectSystemError(error);
+      throw new TribError(
+        'failed',
+        `Cannot read the state of the sync in ${this.#dir}: ${reasonOf(error)}.`,
+        {
+          hint: 'If it is lost, run the command again with --dry-run, to see what a new sync would change.',
+        },
+      );
+    }
+  }
+
+  #historyOf(names: readonly KeyName[], depth: Depth): Written[][] {
     const ids = names.map(idOf);
     const histories = new Map(ids.map((id) => [id, [] as Written[]]));
     for (const [index, part] of this.#parts.entries()) {
