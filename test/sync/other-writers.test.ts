@@ -1,7 +1,9 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { KeySender } from '../../src/transfer/write/key-sender.ts';
+import { startTrib } from '../helpers/programs/running-program.ts';
+import { describeOn, needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { type Engines, fromCluster, fromServer, handOver, moveSlots } from './scene.ts';
 
@@ -60,6 +62,24 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
     expect(await scene.from.call('INCR', 'a')).toBe(1);
   });
 
+  it('names a key that it has overwritten before the report of a write arrived', async () => {
+    await using scene = await fromServer(engines, [], { masters: 1 });
+    await scene.fill(1);
+    await scene.follow();
+    const { deliver } = KeySender.prototype;
+    using _ = vi.spyOn(KeySender.prototype, 'deliver').mockImplementationOnce(async function (
+      this: KeySender,
+      entries,
+    ) {
+      await scene.to.call('SET', 'key:0', 'own');
+      return deliver.call(this, entries);
+    });
+    await scene.fill(1, 'second');
+    await expect(scene.caughtUp().then(() => scene.caughtUp())).rejects.toThrow(
+      /may have overwritten.*- key:0$/s,
+    );
+  });
+
   it('notices a consumer on the target, which servers do not report', async () => {
     await using scene = await fromServer(engines);
     await scene.from.call('XADD', 'jobs', '*', 'a', 1);
@@ -83,6 +103,32 @@ describe('a sync that cannot watch its target', () => {
     await expect(scene.caughtUp()).rejects.toThrow('- key:1');
     expect(String(await scene.to.call('GET', 'key:1'))).toBe('own');
   });
+});
+
+it('knows after kill -9 and a failover whether others have edited a large key', needs('time'), async () => {
+  await using scene = await fromServer(bundled, [], { masters: 1, replicas: 1 });
+  await scene.from.call('HSET', 'large', ...jobs);
+  const followAndKill = async (): Promise<void> => {
+    const running = startTrib(['sync', ...scene.words, '--yes', '--state-dir', scene.dir]);
+    try {
+      await until(() => running.hasEnded || running.stdout.includes('Following'), 'the first copy');
+      // The first of these writes has the key copied, and the others are repeated.
+      for (let count = 0; count < 3; count++) {
+        const value = await scene.from.call('HINCRBY', 'large', 'count', 1);
+        await until(async () => Number(await scene.to.call('HGET', 'large', 'count')) === value, 'the write');
+      }
+    } finally {
+      running.signal('SIGKILL');
+      await running.ended;
+    }
+    await scene.from.call('HINCRBY', 'large', 'count', 1);
+  };
+  await followAndKill();
+  await handOver(scene.target, scene.target.masters[0] as TestNode);
+  expect(await scene.sync()).toMatchObject({ isContinued: true });
+  await followAndKill();
+  await scene.to.call('HSET', 'large', 'job number 0', 'own');
+  await expect(scene.sync()).rejects.toThrow('- large');
 });
 
 describe('--replace-target', () => {

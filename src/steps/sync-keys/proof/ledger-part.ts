@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 
-export const entryBytes = 32;
+const entryBytes = 32;
 const firstPieceBytes = 128 * entryBytes;
 const maxPieceBytes = 32_768 * entryBytes;
 
