@@ -91,6 +91,19 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
   });
 });
 
+it('stops when the target evicts keys while the source is idle', async () => {
+  await using scene = await fromServer(bundled, [], {
+    masters: 1,
+    config: { 'maxmemory-policy': 'allkeys-lru' },
+  });
+  await scene.fill(20);
+  await scene.follow();
+  await scene.target.masters[0]?.call('CONFIG', 'SET', 'maxmemory', 1);
+  await expect(until(() => scene.caughtUp().then(() => false), 'the stop')).rejects.toThrow(
+    /has evicted \d+ keys/,
+  );
+});
+
 describe('a sync that cannot watch its target', () => {
   it('says so, and reads each key before it overwrites it', async () => {
     await using scene = await fromServer(bundled, [], { masters: 1 });
@@ -174,6 +187,29 @@ describe('--replace-target', () => {
 });
 
 describe('a cutover', () => {
+  it('of some keys does not let the way back delete the others, and is not ended by CONFIG SET', async () => {
+    await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
+    const forward = { until: 'cutover', match: 'key:*', replaceTarget: true } as const;
+    await scene.fill(4);
+    await scene.from.call('SET', 'order', 'x');
+    await scene.sync(forward);
+    await scene.to.call('DEL', 'key:0');
+    await scene.source.masters[0]?.call('CONFIG', 'SET', 'min-replicas-to-write', 0);
+    await expect(scene.sync(forward)).rejects.toThrow('is complete');
+
+    const back = { seeds: scene.source.addresses, source: scene.target.addresses, replaceTarget: true };
+    await expect(scene.sync(back)).rejects.toThrow('other direction has not copied 1 key');
+    expect(await scene.sync({ ...back, match: 'key:*' })).toMatchObject({ deleted: 1 });
+  });
+
+  it('that was killed leaves no pause after a release', async () => {
+    await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
+    await scene.sync({ until: 'cutover' });
+    await scene.source.masters[0]?.call('CLIENT', 'PAUSE', 3_600_000, 'WRITE');
+    for await (const _ of releaseSource({ source: scene.source.addresses }));
+    expect(await scene.from.call('INCR', 'a')).toBe(1);
+  });
+
   it('can be repeated after a release, unless applications have written to the target', async () => {
     await using scene = await fromCluster(bundled, { masters: 1 }, { masters: 1 });
     const cutOverAndRelease = async (): Promise<void> => {

@@ -11,7 +11,12 @@ import type { Checkpoint, Cutover, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { compareLibraries, foreignLibraries, librariesOn, merged, refuseLibraries } from './functions.ts';
 import { SourceLock } from './lock.ts';
-import { isUnwrittenSince, wasFlushedSince, wasWrittenSince } from './proof/write-counts.ts';
+import {
+  isUnwrittenSince,
+  wasFlushedSince,
+  wasUnpausedSince,
+  wasWrittenSince,
+} from './proof/write-counts.ts';
 
 export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
@@ -42,9 +47,11 @@ export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint
   const isEmpty = !(await hasKeys(target, scope));
   const same = request.startOver ? [] : final.filter((cutover) => scope.isSameAs(cutover.scope.selection));
   if (same.length > 0) {
+    const own = same.find((cutover) => cutover.source === 'same');
     const isComplete =
       request.until === 'cutover' &&
-      same.some((cutover) => cutover.source === 'same') &&
+      own !== undefined &&
+      !(await wasWrittenSince(own.writes, source)) &&
       (await new SourceLock(source).holds()) &&
       !(isEmpty && (await hasKeys(source, scope)));
     if (!isComplete) throw cutoverIsFinal();
@@ -80,15 +87,18 @@ export function cutoverIsFinal(scope?: Scope): TribError {
 
 /**
  * For a run that would give up keys of the target. Throws a TribError ("unsafe") if a cutover has locked the source,
- * and no record says to which target: it may have run on another machine.
+ * and no record says how it ended: it was killed, or ran on another machine.
  */
-export async function refuseUnrecordedCutover({ source }: Ends, { final }: Admission): Promise<void> {
-  if (final.length > 0 || !(await isSourceLocked(source))) return;
-  throw new TribError(
-    'unsafe',
-    'A cutover has locked the source, so applications may be writing to this target, which has keys.',
-    { hint: `Nothing was changed. ${howToReopen}` },
-  );
+export async function refuseUnrecordedCutover(
+  { source }: Ends,
+  { final }: Admission,
+  { hasKilledCutover }: Checkpoint,
+): Promise<void> {
+  if (!hasKilledCutover && (final.length > 0 || !(await isSourceLocked(source)))) return;
+  const what = hasKilledCutover ? 'A cutover was cut short at its end' : 'A cutover has locked the source';
+  throw new TribError('unsafe', `${what}, so applications may be writing to this target, which has keys.`, {
+    hint: `Nothing was changed. ${howToReopen}`,
+  });
 }
 
 /** False if the masters do not tell. Throws a TribError. */
@@ -97,12 +107,16 @@ export async function isSourceLocked({ shards, pool }: DataSet): Promise<boolean
   return all.some((settings) => settings !== undefined && isLocked(settings));
 }
 
-/** A restart ends the lock too, so only the process that was locked can show a release from another machine. */
+/**
+ * A release from another machine shows on the process that was locked: it ends the lock and calls CLIENT UNPAUSE. A
+ * restart or a CONFIG SET by hand ends only the lock.
+ */
 async function isInForce(
   { source: relation, isReleased, writes }: Cutover,
   source: DataSet,
 ): Promise<boolean> {
   if (relation === 'other' || isReleased) return false;
+  if (!(await wasUnpausedSince(writes, source))) return true;
   for (const shard of source.shards) {
     if (!writes.some(({ master }) => master.startsWith(`${shard.info.get('run_id')} `))) continue;
     const settings = await askSettings(source.pool.at(shard), lockSettings);

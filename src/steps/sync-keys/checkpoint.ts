@@ -87,7 +87,9 @@ function schemaOfFile() {
       sweep: slots,
       keys: v.array(v.object({ db: integer(), key: v.string() })),
     }),
-    writes: v.optional(v.array(v.object({ master: v.string(), calls: integer() }))),
+    writes: v.optional(
+      v.array(v.object({ master: v.string(), calls: integer(), unpauses: v.optional(integer()) })),
+    ),
     cutover: v.optional(v.picklist(['begun', 'done'])),
     addresses: v.optional(v.array(v.string())),
     released: v.optional(v.boolean()),
@@ -125,6 +127,10 @@ export class Checkpoint {
   /** What an earlier run for the same source, target and keys has saved. */
   readonly found: Progress | undefined;
   readonly cutovers: readonly Cutover[];
+  /** A cutover from this source or its address was killed when the source may have been locked already. */
+  readonly hasKilledCutover: boolean;
+  /** The syncs in the other direction. `isCopied`: all its keys have arrived. */
+  readonly opposite: readonly { readonly scope: Scope; readonly isCopied: boolean }[];
   /** Files that may be about this target, but cannot be read. */
   readonly unreadable: readonly string[];
 
@@ -141,6 +147,16 @@ export class Checkpoint {
     this.found = own;
     this.#name = own?.name ?? `${systemRandom.hex(16)}.json`;
     this.unreadable = unreadable;
+    this.hasKilledCutover = ofTarget.some(
+      (saved) => saved.cutover === 'begun' && saved.released !== true && relation(saved) !== 'other',
+    );
+    this.opposite = all
+      .filter((saved) => saved.target.some((name) => source.layout.names.includes(name)))
+      .filter((saved) => relationTo(saved, target.layout.names, []) === 'same')
+      .map((saved) => ({
+        scope: new Scope(saved),
+        isCopied: saved.cutover === 'done' || saved.left.copy.length === 0,
+      }));
     this.cutovers = ofTarget
       .filter(({ cutover }) => cutover === 'done')
       .map((saved) => ({
@@ -178,7 +194,7 @@ export class Checkpoint {
 export function releaseCutovers(place: StatePlace, names: readonly string[]): void {
   const addresses = addressesOf(place, undefined);
   for (const saved of readAll(place.stateDir).all)
-    if (saved.cutover === 'done' && relationTo(saved, names, addresses) !== 'other')
+    if (saved.cutover !== undefined && relationTo(saved, names, addresses) !== 'other')
       markReleased(place.stateDir as string, saved);
 }
 

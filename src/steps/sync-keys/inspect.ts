@@ -6,6 +6,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { Access } from '../../runtime/context.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
 import { type Admission, cutoverIsFinal, type Request, refuseUnrecordedCutover } from './admit.ts';
 import type { Checkpoint, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
@@ -25,6 +26,15 @@ export interface Inspection {
   readonly onKeys?: (keys: readonly Compared[]) => void;
 }
 
+interface KeyCounts {
+  onSource: number;
+  onTarget: number;
+  /** Those that only the target has. */
+  deleted: number;
+  /** Those of them that a sync in the other direction has left out, or not reached. */
+  neverCopied: number;
+}
+
 /** A source with so few keys for each one of the target has probably lost its data. */
 const nearlyEmpty = 0.1;
 
@@ -37,31 +47,43 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
   const { losses, keys, hasLedger } = await compare(inspection, access);
   if (admission.start === 'continued') return true;
   const isContinued = losses.isEmpty && admission.saved !== undefined;
-  const wasCutOver = checkpoint.cutovers.length > 0;
-  // A sync that only continues follows its source, also through FLUSHALL.
-  const isRisky = isContinued
-    ? checkpoint.found?.cutover === 'done'
-    : wasCutOver || keys.onSource <= keys.onTarget * nearlyEmpty;
-  const needsConsent = isRisky && keys.deleted * 2 > keys.onTarget && request.allowDataLoss !== true;
+  const objection = request.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
   if (!isContinued && !request.replaceTarget) {
-    const hint = `Nothing was changed. ${hintOf(admission.saved, wasCutOver)}`;
+    const hint = `Nothing was changed. ${hintOf(admission.saved, checkpoint.cutovers.length > 0)}`;
     throw losses.refusal(
       hasLedger ? losses.cause : headingOf(losses, keys.onTarget, inspection),
-      needsConsent ? hint.replace(/\.$/, ' and --allow-data-loss.') : hint,
+      objection === undefined ? hint : `${hint.replace(/\.$/, ' and --allow-data-loss.')}\n${objection}`,
     );
   }
-  if (!isContinued && !request.startOver) await refuseUnrecordedCutover(inspection.ends, admission);
-  if (needsConsent) {
-    const why = wasCutOver
-      ? 'Applications were cut over to this target'
-      : `The source has only ${counted(keys.onSource, 'key')}`;
+  if (!isContinued && !request.startOver)
+    await refuseUnrecordedCutover(inspection.ends, admission, checkpoint);
+  if (objection !== undefined)
     throw losses.refusal(
-      `${why}, and ${keys.deleted} of the ${counted(keys.onTarget, 'key')} of the target would be deleted.`,
-      'Nothing was changed. Check that the source is the right one, and still has its data. To delete these keys, add --allow-data-loss.',
+      objection,
+      'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
     );
-  }
   if (!losses.isEmpty) access.emit({ type: 'note', severity: 'warning', message: losses.warning });
   return isContinued;
+}
+
+/** Why the deletions need `allowDataLoss`, if they do. */
+function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoint): string | undefined {
+  const { onSource, onTarget, deleted, neverCopied } = keys;
+  if (neverCopied > 0 && !isContinued)
+    return `The sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
+  if (deleted * 2 <= onTarget) return undefined;
+  const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
+  if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
+    return `Applications were cut over to this target, and ${most}.`;
+  // A sync that only continues follows its source, also through FLUSHALL.
+  if (isContinued || onSource > onTarget * nearlyEmpty) return undefined;
+  return `The source has only ${counted(onSource, 'key')}, and ${most}.`;
+}
+
+function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
+  const hasCopied = ({ scope, isCopied }: (typeof opposite)[number]): boolean =>
+    isCopied && scope.selection.fromDb === undefined && scope.has(key);
+  return opposite.length > 0 && !opposite.some(hasCopied);
 }
 
 async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, access: Access) {
@@ -81,7 +103,7 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     return { older, gone, isRefused: (name) => refused.has(idOfKey(name)), ...statistics };
   };
   const judge = new Judge(ledger, target, excuses);
-  const keys = { onSource: 0, onTarget: 0, deleted: 0 };
+  const keys: KeyCounts = { onSource: 0, onTarget: 0, deleted: 0, neverCopied: 0 };
   const use = async (compared: readonly Compared[]): Promise<void> => {
     const taken = !request.startOver && final.find(({ scope }) => compared.some((key) => scope.has(key)));
     if (taken) throw cutoverIsFinal(taken.scope);
@@ -92,7 +114,9 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
         judge.losses.add('return', key, false);
     keys.onSource += compared.filter(({ change }) => change !== 'delete').length;
     keys.onTarget += compared.filter(({ change }) => change !== 'return').length;
-    keys.deleted += compared.filter(({ change }) => change === 'delete').length;
+    const deleted = compared.filter(({ change }) => change === 'delete');
+    keys.deleted += deleted.length;
+    keys.neverCopied += deleted.filter((key) => isNeverCopied(key, checkpoint)).length;
     onKeys?.(compared);
   };
   const comparison = new Comparison(ends);

@@ -91,7 +91,9 @@ export class Release {
         changes: changes.map((change) => change.join(' ')).join(' and '),
       });
     await configure(client, changes);
-    if (this.#isPaused || letsScriptsWrite(info)) await client.demand(unpause, lockOptions);
+    // A cutover that was killed has left its pause too.
+    if (this.#isPaused || isLocked(settings) || letsScriptsWrite(info))
+      await client.demand(unpause, lockOptions);
   }
 
   /** Returns a warning for each file that may still have the lock. */

@@ -15,6 +15,7 @@ import type { TargetMark } from './checkpoint.ts';
 const usualMaxBytes = 512 * 1024 * 1024;
 /** The query buffer holds the other words of the command too. */
 const reserveBytes = 32_768;
+const guardEveryMs = 1000;
 
 export class Target {
   readonly data: DataSet;
@@ -22,6 +23,7 @@ export class Target {
   readonly #databases = new Map<number, boolean>();
   /** The replication IDs of the masters at the last `check`. */
   #masters = '';
+  #guardedMs = Number.NEGATIVE_INFINITY;
   marks: readonly TargetMark[];
   /** Slots that have moved to another master. MIGRATE shifts expiries by its delay, so their keys are copied again. */
   readonly moved = new SlotSet();
@@ -60,7 +62,13 @@ export class Target {
     const shards = await this.refuseNewMasters(hasWritten);
     const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards.of(shard)) || []);
     await Promise.all(guards.map((guard) => guard.settle(this.#context)));
-    for (const { eviction } of guards) if (eviction !== undefined) throw eviction;
+    // A target also evicts while the sync has nothing to write.
+    const nowMs = this.#context.clock.monotonicMs();
+    const isDue = !hasWritten && nowMs > this.#guardedMs + guardEveryMs;
+    const idle = shards.flatMap((shard) => (isDue && this.#context.guards.of(shard)) || []);
+    await Promise.all(idle.map((guard) => guard.look()));
+    if (hasWritten || isDue) this.#guardedMs = nowMs;
+    for (const { eviction } of [...guards, ...idle]) if (eviction !== undefined) throw eviction;
     this.#mark(shards, true);
   }
 

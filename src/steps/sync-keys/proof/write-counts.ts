@@ -13,6 +13,8 @@ export interface WriteCount {
   /** Its run ID, replication ID and slots. */
   readonly master: string;
   readonly calls: number;
+  /** Calls of CLIENT UNPAUSE. Redis 6 does not tell, and earlier versions did not record them. */
+  readonly unpauses?: number | undefined;
 }
 
 /** An edit is a write that neither restores nor deletes a whole key. */
@@ -27,6 +29,7 @@ interface Calls {
   readonly writes: number;
   readonly edits: number;
   readonly flushes: number;
+  readonly unpauses: number | undefined;
 }
 
 const ofResharding = /^(migrate|restore-asking|trimslots)$/;
@@ -41,7 +44,7 @@ export async function countWrites(data: DataSet): Promise<WriteCount[]> {
   const counts = data.shards.map(async (shard) => {
     const calls = await callsOn(data, shard);
     const master = `${calls?.runId} ${shard.position.id} ${formatRanges(shard.slots)}`;
-    return calls === undefined ? [] : [{ master, calls: calls.writes }];
+    return calls === undefined ? [] : [{ master, calls: calls.writes, unpauses: calls.unpauses }];
   });
   return (await Promise.all(counts)).flat();
 }
@@ -58,6 +61,18 @@ export async function wasWrittenSince(earlier: readonly WriteCount[], data: Data
   const counts = earlier.length === 0 ? [] : await countWrites(data);
   return counts.some(({ master, calls }) =>
     earlier.some((count) => count.master === master && count.calls < calls),
+  );
+}
+
+/** True also if the statistics do not tell. */
+export async function wasUnpausedSince(earlier: readonly WriteCount[], data: DataSet): Promise<boolean> {
+  const runIdOf = ({ master }: WriteCount): string | undefined => master.split(' ')[0];
+  return (await countWrites(data)).some((count) =>
+    earlier.some(
+      (before) =>
+        runIdOf(before) === runIdOf(count) &&
+        (before.unpauses === undefined || before.unpauses !== count.unpauses),
+    ),
   );
 }
 
@@ -135,10 +150,11 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
     });
     const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
     const flushes = sumOf(writes.filter(([name]) => /^flush(all|db)$/.test(name)));
+    const unpauses = new Map(calls).get('client|unpause');
     const runId = info.get('run_id');
     return runId === undefined || calls.length === 0
       ? undefined
-      : { runId, writes: sumOf(writes), edits, flushes };
+      : { runId, writes: sumOf(writes), edits, flushes, unpauses };
   };
   return ask().catch(ifFailed(undefined));
 }
