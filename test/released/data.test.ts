@@ -215,7 +215,7 @@ describe('files from commit df28756', () => {
 });
 
 describe('files from commit bbbe43d', needs('time'), () => {
-  it('sync continues from its state; the backup, the plans and the topology file still fit', async () => {
+  it('sync reads its state; the backup, the plans and the topology file still fit', async () => {
     const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`bbbe43d/${name}`)));
     const [target = '', source = ''] = [0, nodeCount].map((index) => `127.0.0.1:${ports[index]}`);
     try {
@@ -229,8 +229,13 @@ describe('files from commit bbbe43d', needs('time'), () => {
       rewrite(join(dir, 'exported.yaml'));
       await expectDone(['diff', join(dir, 'exported.yaml')]);
       const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
-      const { stdout } = await expectDone(['sync', target, '--from', source, '--once', '--yes', ...state]);
-      expect(stdout).toContain('Continuing an earlier sync');
+      const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
+      // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
+      expect(await trib(sync)).toMatchObject({
+        code: 5,
+        stderr: expect.stringMatching(/delete 1 key:\n +- gone\n.*do not sync again/),
+      });
+      await expectDone([...sync, '--replace-target']);
       await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
     } finally {
       for (const cluster of clusters) await trib(['down', '--dir', cluster]);

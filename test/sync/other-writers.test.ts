@@ -1,3 +1,5 @@
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
@@ -102,6 +104,26 @@ it('stops when the target evicts keys while the source is idle', async () => {
   await expect(until(() => scene.caughtUp().then(() => false), 'the stop')).rejects.toThrow(
     /has evicted \d+ keys/,
   );
+});
+
+it('continues from a state without a ledger, as bbbe43d wrote it, and records one', async () => {
+  await using scene = await fromServer(bundled, [], { masters: 1 });
+  await scene.fill(20);
+  await scene.sync();
+  for (const file of readdirSync(scene.dir).map((name) => join(scene.dir, name))) {
+    if (!file.endsWith('.json')) rmSync(file);
+    else {
+      const { ledger, edits, lost, libraries, addresses, usage, ...earlier } = JSON.parse(
+        readFileSync(file, 'utf8'),
+      );
+      writeFileSync(file, JSON.stringify(earlier));
+    }
+  }
+  await scene.fill(5, 'second');
+  expect(await scene.sync()).toMatchObject({ written: 5, isContinued: true });
+  await scene.fill(20, 'third');
+  await scene.to.call('DEL', 'nothing');
+  expect(await scene.sync()).toMatchObject({ written: 20, isContinued: true });
 });
 
 describe('a sync that cannot watch its target', () => {
