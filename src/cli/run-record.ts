@@ -3,6 +3,7 @@
 import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { Conflict } from '../runtime/conflict.ts';
@@ -84,7 +85,13 @@ export class RunRecord {
 
   /** Lines with the command that continues; empty if nothing is left. */
   howToGoOn(left: readonly Step[], aim = 'To continue'): string[] {
-    if (this.#plan?.operation === 'sync') return ['To continue, run the same command again.'];
+    if (this.#plan?.operation === 'sync') {
+      const replaces = stepsOf(this.#plan.steps, 'sync-keys').some(({ replaceTarget }) => replaceTarget);
+      const caution = replaces
+        ? ' Leave out --replace-target, or it gives up what others write until then.'
+        : '';
+      return [`To continue, run the same command again.${caution}`];
+    }
     return howLines(aim, this.goOn(left), this.#session);
   }
 

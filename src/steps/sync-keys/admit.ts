@@ -21,7 +21,7 @@ import {
 export const continuing = 'Continuing an earlier sync: the keys on the target are its copies.';
 
 const howToReopen =
-  'If they are back on the source, run the command with --release first. For a new start, add --start-over.';
+  'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.';
 
 export type Request = Pick<SyncKeys, 'until' | 'replaceTarget' | 'startOver' | 'functions'>;
 

@@ -93,6 +93,7 @@ function schemaOfFile() {
     cutover: v.optional(v.picklist(['begun', 'done'])),
     addresses: v.optional(v.array(v.string())),
     released: v.optional(v.boolean()),
+    startedMs: v.optional(v.number()),
     ledger: v.optional(
       v.object({
         name: v.pipe(v.string(), v.regex(/^[0-9a-f]+$/)),
@@ -123,13 +124,14 @@ export class Checkpoint {
   readonly #ends: Ends;
   readonly #name: string;
   readonly #addresses: readonly string[];
+  readonly #startedMs: number;
   #text = '';
   /** What an earlier run for the same source, target and keys has saved. */
   readonly found: Progress | undefined;
   readonly cutovers: readonly Cutover[];
   /** A cutover from this source or its address was killed when the source may have been locked already. */
   readonly hasKilledCutover: boolean;
-  /** The syncs in the other direction. `isCopied`: all its keys have arrived. */
+  /** The syncs in the other direction. `isCopied`: all its keys have arrived, and no later sync has taken its place. */
   readonly opposite: readonly { readonly scope: Scope; readonly isCopied: boolean }[];
   /** Files that may be about this target, but cannot be read. */
   readonly unreadable: readonly string[];
@@ -139,6 +141,7 @@ export class Checkpoint {
     const dir = place.stateDir;
     this.dir = dir;
     this.#ends = ends;
+    this.#startedMs = source.pool.clock.nowMs();
     this.#addresses = addressesOf(place, source);
     const { all, unreadable } = readAll(dir);
     const ofTarget = all.filter((saved) => saved.target.some((name) => target.layout.names.includes(name)));
@@ -153,9 +156,11 @@ export class Checkpoint {
     this.opposite = all
       .filter((saved) => saved.target.some((name) => source.layout.names.includes(name)))
       .filter((saved) => relationTo(saved, target.layout.names, []) === 'same')
-      .map((saved) => ({
+      .map((saved, _, others) => ({
         scope: new Scope(saved),
-        isCopied: saved.cutover === 'done' || saved.left.copy.length === 0,
+        isCopied:
+          (saved.cutover === 'done' || saved.left.copy.length === 0) &&
+          !others.some((other) => supersedes(other, saved)),
       }));
     this.cutovers = ofTarget
       .filter(({ cutover }) => cutover === 'done')
@@ -172,7 +177,12 @@ export class Checkpoint {
     const { source, target, scope } = this.#ends;
     const text = JSON.stringify({
       ...{ version: CHECKPOINT_VERSION, source: source.layout.names, target: target.layout.names },
-      ...{ ...savedSelection(scope.selection), addresses: this.#addresses, ...progress },
+      ...{
+        ...savedSelection(scope.selection),
+        addresses: this.#addresses,
+        startedMs: this.#startedMs,
+        ...progress,
+      },
     });
     if (text === this.#text) return;
     if (this.#text === '') makeFolder(this.dir);
@@ -210,6 +220,15 @@ function relationTo(saved: Saved, names: readonly string[], addresses: readonly 
   if ([...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) => names.includes(name)))
     return 'same';
   return (saved.addresses ?? saved.source).some((name) => addresses.includes(name)) ? 'address' : 'other';
+}
+
+/** A rehearsal with all keys says nothing about a later migration of some. */
+function supersedes(later: Saved, earlier: Saved): boolean {
+  if ((later.startedMs ?? 0) <= (earlier.startedMs ?? 0)) return false;
+  const [some, others] = [new Scope(later).prefixes, new Scope(earlier).prefixes];
+  const overlaps = (one: string): boolean =>
+    others.some((other) => one.startsWith(other) || other.startsWith(one));
+  return some.length === 0 || others.length === 0 || some.some(overlaps);
 }
 
 function markReleased(dir: string, { name, ...saved }: Saved): void {
