@@ -87,21 +87,19 @@ export class Oracle {
     if (source.get(key) === target.get(key)) return hasBegun;
     if (![...target.keys()].some(this.#covers)) return hasBegun;
     if (!this.#request.flags.includes('--replace-target')) return false;
-    const fateOf = (name: string): string =>
-      target.has(name) ? (source.has(name) ? 'overwritten' : 'deleted') : 'brought back';
-    const phrase = `will be ${fateOf(key)}`;
-    const examples = examplesAfter(phrase, output);
-    // Where the examples are only some of the keys, the count must cover all that applications have written.
-    const count = Number(new RegExp(`(\\d+) keys ${phrase}`).exec(output)?.[1]);
+    // The source may have changed a key since, so any of the three lists can have it.
+    const phrases = ['overwritten', 'deleted', 'brought back'].map((fate) => `will be ${fate}`);
+    const examples = phrases.flatMap((phrase) => examplesAfter(phrase, output));
+    // Where the examples are only some of the keys, the counts must cover all that applications have written.
+    const count = [...output.matchAll(/(\d+) keys? will be/g)].reduce(
+      (sum, [, keys]) => sum + Number(keys),
+      0,
+    );
     const written = new Set(this.#keptBefore.map((each) => each.key));
     const atStake = differing(source, target).filter(
-      (name) => this.#covers(name) && written.has(name) && fateOf(name) === fateOf(key),
+      (name) => this.#covers(name) && written.has(name) && target.has(name),
     );
-    // The source may have changed the key since, and with it its fate.
-    const isNamed = ['overwritten', 'deleted', 'brought back'].some((fate) =>
-      examplesAfter(`will be ${fate}`, output).includes(key),
-    );
-    if (isNamed || (count > examples.length && count >= atStake.length)) return true;
+    if (examples.includes(key) || (count > examples.length && count >= atStake.length)) return true;
     // Without a record of the earlier sync, a deleted key is like one that was never copied.
     return mark === deleted && hasBegun && !output.includes('Continuing an earlier sync');
   }
