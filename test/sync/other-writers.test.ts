@@ -58,29 +58,32 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
     await scene.caughtUp();
     await scene.to.call('SET', 'key:1', 'own');
     await scene.fill(20, 'second');
-    await expect(scene.caughtUp()).rejects.toThrow(/Another client has written.*- key:1$/s);
+    await expect(scene.caughtUp()).rejects.toThrow(/Another client has written.*- key:1/s);
     await expect(scene.sync({ ...options, until: 'cutover' })).rejects.toThrow('- key:1');
     expect(String(await scene.to.call('GET', 'key:1'))).toBe('own');
     expect(await scene.from.call('INCR', 'a')).toBe(1);
   });
 
-  it('names a key that it has overwritten before the report of a write arrived', async () => {
-    await using scene = await fromServer(engines, [], { masters: 1 });
-    await scene.fill(1);
-    await scene.follow();
-    const { deliver } = KeySender.prototype;
-    using _ = vi.spyOn(KeySender.prototype, 'deliver').mockImplementationOnce(async function (
-      this: KeySender,
-      entries,
-    ) {
-      await scene.to.call('SET', 'key:0', 'own');
-      return deliver.call(this, entries);
-    });
-    await scene.fill(1, 'second');
-    await expect(scene.caughtUp().then(() => scene.caughtUp())).rejects.toThrow(
-      /may have overwritten.*- key:0$/s,
-    );
-  });
+  it.each([['key:0'], ['key:0', 'other']])(
+    'names a key that it has overwritten before the report of a write arrived (%#)',
+    async (...keys) => {
+      await using scene = await fromServer(engines, [], { masters: 1 });
+      await scene.fill(1);
+      await scene.follow();
+      const { deliver } = KeySender.prototype;
+      using _ = vi.spyOn(KeySender.prototype, 'deliver').mockImplementationOnce(async function (
+        this: KeySender,
+        entries,
+      ) {
+        for (const key of keys) await scene.to.call('SET', key, 'own');
+        return deliver.call(this, entries);
+      });
+      await scene.fill(1, 'second');
+      await expect(scene.caughtUp().then(() => scene.caughtUp())).rejects.toThrow(
+        /may have overwritten.*- key:0$/s,
+      );
+    },
+  );
 
   it('notices a consumer on the target, which servers do not report', async () => {
     await using scene = await fromServer(engines);

@@ -143,6 +143,10 @@ export class Copier {
     return oversized;
   }
 
+  dropUnsent(): void {
+    this.#writer.dropUnsent();
+  }
+
   /** Resolves when the masters of the target have everything. Throws a TribError. */
   finish(): Promise<void> {
     return this.#writer.finish();

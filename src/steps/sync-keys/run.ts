@@ -124,6 +124,8 @@ class Sync {
         cutover,
       });
       return 'done';
+    } catch (error) {
+      throw await syncer.withRaces(error);
     } finally {
       reporting.cancel();
       this.#ended.abort();

@@ -178,6 +178,11 @@ export class Syncer {
     return this.patiently(() => this.#checkTarget(true));
   }
 
+  /** See `OwnCopies`. */
+  async withRaces(error: unknown): Promise<unknown> {
+    return (await this.#copies?.withRaces(error)) ?? error;
+  }
+
   /** Call this after the last round. */
   async saveEnd(): Promise<void> {
     if (this.#copies === undefined) return;
@@ -249,6 +254,7 @@ export class Syncer {
       if (context.signal?.aborted === true) throw new Interrupted();
     } catch (error) {
       // No write of this round may arrive during the next one.
+      copier.dropUnsent();
       await outcomeIgnored(copier.finish());
       changes.addOverdue(names.concat(this.#pass?.undo() ?? []));
       changes.functions ||= copiesFunctions;

@@ -65,6 +65,11 @@ export class KeyWriter {
     this.#throwFailure();
   }
 
+  /** Forgets the entries that are in no batch yet. */
+  dropUnsent(): void {
+    for (const lane of this.#lanes.values()) [lane.waiting, lane.bytes] = [[], 0];
+  }
+
   /** Resolves when everything is written. If it throws, nothing is in progress any more. */
   async finish(): Promise<void> {
     for (const lane of this.#lanes.values()) this.#dispatch(lane);

@@ -20,6 +20,14 @@ const texts = {
 
 export type Loss = keyof typeof texts;
 
+export const othersWrote = 'Another client has written to the target.';
+
+export class OthersWrote extends TribError {
+  constructor(message: string, hint: string) {
+    super('unsafe', message, { hint });
+  }
+}
+
 export class Losses {
   readonly #found = new Map<Loss, { count: number; readonly examples: string[] }>();
 
@@ -43,14 +51,14 @@ export class Losses {
 
   /** Why keys are not taken for copies, if the ledger was asked about them. */
   get cause(): string {
-    if (this.#isProven) return 'Another client has written to the target.';
+    if (this.#isProven) return othersWrote;
     const why = this.#found.has('return') ? ' After its restart, a lost key looks like a deleted one.' : '';
     return `trib cannot show that nobody else has written to the target.${why}`;
   }
 
   refusal(heading: string, hint: string): TribError {
     const lines = this.#lines((loss, keys) => `The sync would ${texts[loss][0](keys)}:`);
-    return new TribError('unsafe', [heading, ...lines].join('\n'), { hint });
+    return new OthersWrote([heading, ...lines].join('\n'), hint);
   }
 
   get warning(): string {

@@ -3,8 +3,7 @@
  * that it has missed, is compared with the source and the ledger before the sync writes again.
  */
 
-import { ConnectionLost } from '../../../client/command.ts';
-import { TribError } from '../../../core/errors.ts';
+import { ConnectionLost, ifFailed } from '../../../client/command.ts';
 import { outcomeIgnored } from '../../../core/expected-errors.ts';
 import { isStream } from '../../../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
@@ -22,7 +21,7 @@ import { Comparison, compareKeys } from './comparison.ts';
 import { type Edit, EditedKeys } from './edited-keys.ts';
 import { type Excuses, Judge, latestTime } from './judge.ts';
 import type { Ledger } from './ledger.ts';
-import { replaceHint } from './losses.ts';
+import { OthersWrote, othersWrote, replaceHint } from './losses.ts';
 import { changesByItself, stateOf } from './verdict.ts';
 import type { Watch } from './watch.ts';
 import { hasEvicted } from './write-counts.ts';
@@ -31,6 +30,7 @@ import { hasEvicted } from './write-counts.ts';
 const restPerComparison = 20;
 const minRestMs = 2000;
 const keysAtOnce = 10_000;
+const raceHint = 'Stop the clients that write to the target before you sync again.';
 
 interface Parts {
   readonly ends: Ends;
@@ -140,6 +140,18 @@ export class OwnCopies {
     await this.#refuseLosses(judge);
   }
 
+  /** For an error that ends the sync, when no write is on its way any more. Adds the keys that it may have overwritten. */
+  async withRaces(error: unknown): Promise<unknown> {
+    if (!(error instanceof OthersWrote)) return error;
+    await this.#watch.catchUp().catch(ifFailed(undefined));
+    const finding = this.#reportedAmong(this.#watch.changed).then((keys) => this.#racedAmong(keys));
+    const raced = await finding.catch(ifFailed([]));
+    if (raced.length === 0) return error;
+    const heading = 'trib has copied these keys at the same moment, and may have overwritten such a write:';
+    const message = [error.message, heading, ...keyLines(raced.map(nameOfKey))].join('\n');
+    return new OthersWrote(message, error.hint ?? raceHint);
+  }
+
   #newJudge(isReported: Excuses['isReported'] = () => false): Judge {
     const isRefused = (name: KeyName): boolean => this.#obstacles.has(name);
     const excuses = {
@@ -192,6 +204,18 @@ export class OwnCopies {
 
   async #judgeChanged(changed: ReadonlyMap<string, string>): Promise<void> {
     const { source, target, scope } = this.#ends;
+    const reported = await this.#reportedAmong(changed);
+    const databases = [...new Set([0, ...source.databases, ...target.databases])];
+    const names = databases
+      .filter((db) => scope.hasDatabase(db))
+      .flatMap((db) => Array.from(changed.keys(), (key) => ({ db, key })));
+    await this.judge(names, ({ key }) => reported.has(key));
+    if ((await this.#racedAmong(reported)).length > 0) throw new OthersWrote(othersWrote, raceHint);
+  }
+
+  /** The keys whose change neither the sync nor a migration explains. */
+  async #reportedAmong(changed: ReadonlyMap<string, string>): Promise<Set<string>> {
+    const { target } = this.#ends;
     const shards = await target.look();
     const open = new Set(shards.flatMap(({ migrating, importing }) => [...migrating, ...importing]));
     // Decided at once, since a redirection changes the router, but not what is known about moves.
@@ -201,27 +225,19 @@ export class OwnCopies {
       const isMoving = open.has(slot) || target.hasMoved(slot, this.#looks[0]);
       if (!isMoving && target.router.of(slot)?.id === master) reported.add(key);
     }
-    const isReported = ({ key }: KeyName): boolean => reported.has(key);
-    const databases = [...new Set([0, ...source.databases, ...target.databases])];
-    const names = databases
-      .filter((db) => scope.hasDatabase(db))
-      .flatMap((db) => Array.from(changed.keys(), (key) => ({ db, key })));
-    await this.judge(names, isReported);
-    if (target.databases.every((db) => db === 0)) await this.#refuseRaces(names.filter(isReported));
+    return reported;
   }
 
   /** A report can arrive after the sync has overwritten the key, which then looks like any copy. */
-  async #refuseRaces(reported: readonly KeyName[]): Promise<void> {
+  async #racedAmong(reported: ReadonlySet<string>): Promise<KeyName[]> {
     const { target } = this.#ends;
-    const writes = this.ledger.historyOf(reported, 'round');
-    const written = reported.filter((_, index) => writes[index]?.length !== 0);
+    if (target.databases.some((db) => db !== 0)) return [];
+    const names = Array.from(reported, (key) => ({ db: 0, key }));
+    const writes = this.ledger.historyOf(names, 'round');
+    const written = names.filter((_, index) => writes[index]?.length !== 0);
     const histories = this.ledger.historyOf(written, 'state');
     const raced = written.filter((_, index) => !changesByItself(histories[index] ?? [], latestTime(target)));
-    if (raced.length === 0 || (await hasEvicted(target))) return;
-    const heading = 'Another client has written to the target, and trib may have overwritten that:';
-    throw new TribError('unsafe', [heading, ...keyLines(raced.map(nameOfKey))].join('\n'), {
-      hint: 'Stop the clients that write to the target before you sync again.',
-    });
+    return raced.length === 0 || (await hasEvicted(target)) ? [] : raced;
   }
 
   async #compareGaps(): Promise<void> {
