@@ -53,3 +53,13 @@ export function infoVolatileKeys(fields: InfoFields): number {
 export function infoModules(text: string): string[] {
   return Array.from(text.matchAll(/^module:name=([^,\s]+)/gm), ([, name = '']) => name);
 }
+
+/** The calls that have not failed, by the name in the statistics: "set", "config|set". */
+export function infoCalls(fields: InfoFields): Map<string, number> {
+  const calls = new Map<string, number>();
+  for (const [field, text] of fields) {
+    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(text)?.[1] ?? 0);
+    if (field.startsWith('cmdstat_')) calls.set(field.slice(8), count('calls') - count('failed_calls'));
+  }
+  return calls;
+}

@@ -27,7 +27,7 @@ export type Request = Pick<SyncKeys, 'until' | 'replaceTarget' | 'startOver' | '
 
 export interface Admission {
   /**
-   * "complete": the cutover that is asked for was done before. "new": the target has no keys. "continued": nobody has
+   * "complete": the cutover that is asked for was done before. "new": the target has no keys to account for. "continued": nobody has
    * written to it since the last run. "doubtful": its keys must be inspected.
    */
   readonly start: 'complete' | 'new' | 'continued' | 'doubtful';

@@ -6,7 +6,7 @@ import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lo
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, infoCalls, parseInfo } from '../../protocol/text/info.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
@@ -118,11 +118,8 @@ export class Release {
  * that has read the lock from its file lacks the calls of the cutover. Before Redis 7.0, they do not tell subcommands apart.
  */
 function mayHaveSavedLock(info: InfoFields): boolean {
-  const hasRun = (command: string): boolean => {
-    const stats = info.get(`cmdstat_${command}`) ?? '';
-    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(stats)?.[1] ?? 0);
-    return count('calls') > count('failed_calls');
-  };
+  const calls = infoCalls(info);
+  const hasRun = (command: string): boolean => (calls.get(command) ?? 0) > 0;
   const wasLockedHere = hasRun('config|set') && hasRun('client|unpause');
   return !wasLockedHere || hasRun('config|rewrite') || hasRun('config|resetstat');
 }

@@ -9,7 +9,6 @@
 import { delay, within } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { escapeControls } from '../../core/escape.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
@@ -37,10 +36,11 @@ import type { TakenOver } from './take-over.ts';
 import { Target } from './target.ts';
 import type { Usage } from './usage.ts';
 import { followUsage } from './watch-usage.ts';
+import { keylessWarning, unknownKeysWarning } from './write-warnings.ts';
 
 const never = Number.NEGATIVE_INFINITY;
 const deferredPauseMs = 20;
-/** For the evidence that spares the next run a comparison. */
+/** How long the end of a run may take to collect the evidence that spares the next one a comparison. */
 const endMs = 3000;
 
 export class Syncer {
@@ -178,7 +178,7 @@ export class Syncer {
     return this.patiently(() => this.#checkTarget(true));
   }
 
-  /** See `OwnCopies`. */
+  /** Adds to the error that ends the sync the writes of others that it may have overwritten. */
   async withRaces(error: unknown): Promise<unknown> {
     return (await this.#copies?.withRaces(error)) ?? error;
   }
@@ -280,7 +280,7 @@ export class Syncer {
     );
     this.copies.ledger.confirm();
     if (!this.isScanning) this.copies.lost.clear();
-    if (!this.isUrgent) this.#keep(() => this.copies.ledger.compact());
+    if (!this.isUrgent) this.#trySaving(() => this.copies.ledger.compact());
     this.#save();
   }
 
@@ -332,13 +332,11 @@ export class Syncer {
         this.#rescan(new SlotSet(), SlotSet.fromRanges(effect.slots), changes.heardMs);
         break;
       case 'anything':
-        this.#warn(unknownKeys(write));
+        this.#warn(unknownKeysWarning(write));
         this.#rescan(SlotSet.fromRanges(allSlots), SlotSet.fromRanges(allSlots), changes.heardMs);
         break;
       case 'keyless':
-        this.#warn(
-          `The source has executed ${commandOf(write)}, which names no key. Its effect is not copied.`,
-        );
+        this.#warn(keylessWarning(write));
         break;
     }
   }
@@ -376,7 +374,7 @@ export class Syncer {
     const slotsTo = (what: 'copy' | 'sweep') => this.#rescans.flatMap((rescan) => rescan[what].ranges());
     if (this.#copies === undefined) return;
     const { ledger, edited, lost } = this.#copies;
-    this.#keep(() => {
+    this.#trySaving(() => {
       this.#checkpoint.save({
         feeds: this.#feeds?.states ?? [],
         marks: this.#target.marks,
@@ -399,7 +397,7 @@ export class Syncer {
     });
   }
 
-  #keep(write: () => void): void {
+  #trySaving(write: () => void): void {
     try {
       write();
     } catch (error) {
@@ -419,18 +417,4 @@ export class Syncer {
 function leaveToNextRun(error: unknown): undefined {
   if (error instanceof TribError || error instanceof Interrupted) return undefined;
   throw error;
-}
-
-function commandOf({ args }: Write): string {
-  return escapeControls((args[0] ?? '').toUpperCase());
-}
-
-function unknownKeys(write: Write): string {
-  const name = commandOf(write);
-  const advice = name.startsWith('EVAL')
-    ? ' To avoid this, set lua-replicate-commands yes on the source.'
-    : '';
-  // The name of a renamed command is a secret.
-  const what = /^(EVAL|EVALSHA|SWAPDB)$/.test(name) ? name : 'a command';
-  return `The source has sent ${what}, which can change any key, so all keys are copied again.${advice}`;
 }

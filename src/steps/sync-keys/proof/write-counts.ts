@@ -6,7 +6,7 @@ import { ifFailed } from '../../../client/command.ts';
 import type { Peer } from '../../../client/peer.ts';
 import { within } from '../../../core/clock.ts';
 import { formatRanges } from '../../../protocol/slots/slot-set.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
+import { infoCalls, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
 import type { DataSet } from '../../../transfer/live/data-set.ts';
 
 export interface WriteCount {
@@ -126,7 +126,7 @@ export async function mayHaveMigrated(
 /** The calls that may have changed consumer groups. Throws a TribError. */
 export async function countGroupCalls({ pool }: DataSet, master: Peer): Promise<number> {
   const [reply] = await pool.at(master).pipeline([['INFO', 'commandstats']]);
-  return sumOf([...callsIn(parseInfo(String(reply)))].filter(([name]) => ofGroups.test(name)));
+  return sumOf([...infoCalls(parseInfo(String(reply)))].filter(([name]) => ofGroups.test(name)));
 }
 
 /** Throws a TribError. */
@@ -141,7 +141,7 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
   const ask = async (): Promise<Calls | undefined> => {
     const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
     const info = parseInfo((await client.demandAll(sections, options)).join('\n'));
-    const calls = [...callsIn(info)].filter(([name]) => !ofResharding.test(name));
+    const calls = [...infoCalls(info)].filter(([name]) => !ofResharding.test(name));
     const rows = await client.call(['COMMAND', 'INFO', 'ping', ...calls.map(([name]) => name)], options);
     // A command that is not listed may be a renamed write.
     const writes = calls.filter((_, index) => {
@@ -150,21 +150,13 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
     });
     const edits = sumOf(writes.filter(([name]) => !ofWholeKeys.test(name)));
     const flushes = sumOf(writes.filter(([name]) => /^flush(all|db)$/.test(name)));
-    const unpauses = new Map(calls).get('client|unpause');
+    const unpauses = infoCalls(info).get('client|unpause');
     const runId = info.get('run_id');
     return runId === undefined || calls.length === 0
       ? undefined
       : { runId, writes: sumOf(writes), edits, flushes, unpauses };
   };
   return ask().catch(ifFailed(undefined));
-}
-
-/** By command, without those that have failed. */
-function* callsIn(info: InfoFields): Generator<readonly [string, number]> {
-  for (const [field, text] of info) {
-    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(text)?.[1] ?? 0);
-    if (field.startsWith('cmdstat_')) yield [field.slice(8), count('calls') - count('failed_calls')];
-  }
 }
 
 function sumOf(calls: readonly (readonly [string, number])[]): number {
