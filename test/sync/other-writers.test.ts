@@ -217,9 +217,11 @@ describe('a cutover', () => {
     const forward = { until: 'cutover', match: 'key:*', replaceTarget: true } as const;
     await scene.fill(4);
     await scene.from.call('SET', 'order', 'x');
-    // A rehearsal with all keys.
-    await scene.sync();
-    await scene.target.flush();
+    // Rehearsals, with all keys and with the other ones.
+    for (const match of ['*', 'order']) {
+      await scene.sync({ match });
+      await scene.target.flush();
+    }
     await scene.sync(forward);
     await scene.to.call('DEL', 'key:0');
     await scene.source.masters[0]?.call('CONFIG', 'SET', 'min-replicas-to-write', 0);

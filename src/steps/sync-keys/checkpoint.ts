@@ -131,8 +131,8 @@ export class Checkpoint {
   readonly cutovers: readonly Cutover[];
   /** A cutover from this source or its address was killed when the source may have been locked already. */
   readonly hasKilledCutover: boolean;
-  /** The syncs in the other direction. `isCopied`: all its keys have arrived, and no later sync has taken its place. */
-  readonly opposite: readonly { readonly scope: Scope; readonly isCopied: boolean }[];
+  /** The last sync in the other direction: an earlier one may have been a rehearsal. `isCopied`: all its keys have arrived. */
+  readonly opposite: { readonly scope: Scope; readonly isCopied: boolean } | undefined;
   /** Files that may be about this target, but cannot be read. */
   readonly unreadable: readonly string[];
 
@@ -153,15 +153,14 @@ export class Checkpoint {
     this.hasKilledCutover = ofTarget.some(
       (saved) => saved.cutover === 'begun' && saved.released !== true && relation(saved) !== 'other',
     );
-    this.opposite = all
+    const [last] = all
       .filter((saved) => saved.target.some((name) => source.layout.names.includes(name)))
       .filter((saved) => relationTo(saved, target.layout.names, []) === 'same')
-      .map((saved, _, others) => ({
-        scope: new Scope(saved),
-        isCopied:
-          (saved.cutover === 'done' || saved.left.copy.length === 0) &&
-          !others.some((other) => supersedes(other, saved)),
-      }));
+      .sort((a, b) => (b.startedMs ?? 0) - (a.startedMs ?? 0));
+    this.opposite = last && {
+      scope: new Scope(last),
+      isCopied: last.cutover === 'done' || last.left.copy.length === 0,
+    };
     this.cutovers = ofTarget
       .filter(({ cutover }) => cutover === 'done')
       .map((saved) => ({
@@ -220,15 +219,6 @@ function relationTo(saved: Saved, names: readonly string[], addresses: readonly 
   if ([...saved.source, ...saved.feeds.map(({ copied }) => copied.id)].some((name) => names.includes(name)))
     return 'same';
   return (saved.addresses ?? saved.source).some((name) => addresses.includes(name)) ? 'address' : 'other';
-}
-
-/** A rehearsal with all keys says nothing about a later migration of some. */
-function supersedes(later: Saved, earlier: Saved): boolean {
-  if ((later.startedMs ?? 0) <= (earlier.startedMs ?? 0)) return false;
-  const [some, others] = [new Scope(later).prefixes, new Scope(earlier).prefixes];
-  const overlaps = (one: string): boolean =>
-    others.some((other) => one.startsWith(other) || other.startsWith(one));
-  return some.length === 0 || others.length === 0 || some.some(overlaps);
 }
 
 function markReleased(dir: string, { name, ...saved }: Saved): void {

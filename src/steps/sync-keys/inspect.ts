@@ -31,7 +31,7 @@ interface KeyCounts {
   onTarget: number;
   /** Those that only the target has. */
   deleted: number;
-  /** Those of them that a sync in the other direction has left out, or not reached. */
+  /** Those of them that the last sync in the other direction has left out, or not reached. */
   neverCopied: number;
 }
 
@@ -70,7 +70,7 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
 function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoint): string | undefined {
   const { onSource, onTarget, deleted, neverCopied } = keys;
   if (neverCopied > 0 && !isContinued)
-    return `The sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
+    return `The last sync in the other direction has not copied ${counted(neverCopied, 'key')} that this one would delete.`;
   if (deleted * 2 <= onTarget) return undefined;
   const most = `${deleted} of the ${counted(onTarget, 'key')} of the target would be deleted`;
   if (isContinued ? checkpoint.found?.cutover === 'done' : checkpoint.cutovers.length > 0)
@@ -81,9 +81,9 @@ function objectionTo(keys: KeyCounts, isContinued: boolean, checkpoint: Checkpoi
 }
 
 function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
-  const hasCopied = ({ scope, isCopied }: (typeof opposite)[number]): boolean =>
-    isCopied && scope.selection.fromDb === undefined && scope.has(key);
-  return opposite.length > 0 && !opposite.some(hasCopied);
+  if (opposite === undefined) return false;
+  const { scope, isCopied } = opposite;
+  return !isCopied || scope.selection.fromDb !== undefined || !scope.has(key);
 }
 
 async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, access: Access) {
