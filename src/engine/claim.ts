@@ -19,9 +19,9 @@ import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseClients } from '../protocol/text/client-list.ts';
 import { Conflict } from '../runtime/conflict.ts';
+import type { Context } from '../runtime/context.ts';
 import { jobsChannel } from '../runtime/jobs/messages.ts';
 import { jobsRunning, otherSlotJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
-import type { Tools } from '../runtime/options.ts';
 
 /** Servers close idle connections after their `timeout`, which is at least a second. */
 const renewEveryMs = 500;
@@ -38,18 +38,18 @@ interface Rival {
 export class Claim {
   readonly #plan: Plan;
   readonly #topology: Topology;
-  readonly #tools: Tools;
+  readonly #context: Context;
   readonly #pool: ClientPool;
   readonly #nodes: readonly Peer[];
   #renewal: Timer | undefined;
   /** A node has listed this run among its clients. */
   #isListed = false;
 
-  constructor(plan: Plan, topology: Topology, tools: Tools) {
+  constructor(plan: Plan, topology: Topology, context: Context) {
     this.#plan = plan;
     this.#topology = topology;
-    this.#tools = tools;
-    this.#pool = tools.pool.impatient();
+    this.#context = context;
+    this.#pool = context.pool.impatient();
     const ids = new Set(plan.steps.flatMap((step) => kindOf(step).changes(step, topology)));
     const answering = topology.nodes.filter(({ view }) => view !== undefined);
     this.#nodes = [...answering, ...outsidersOf(plan.steps, topology)].filter(({ id }) => ids.has(id));
@@ -60,18 +60,18 @@ export class Claim {
     const command = [
       'CLIENT',
       'SETNAME',
-      `${familyOf(this.#plan)}:${this.#plan.operation}:${this.#tools.jobId}`,
+      `${familyOf(this.#plan)}:${this.#plan.operation}:${this.#context.jobId}`,
     ];
     const setNames = (): Promise<unknown> => Promise.all(this.#nodes.map((node) => this.#ask(node, command)));
-    this.#renewal = this.#tools.clock.every(renewEveryMs, setNames);
-    await Promise.all([setNames(), this.#tools.job.announce(this.#topology)]);
+    this.#renewal = this.#context.clock.every(renewEveryMs, setNames);
+    await Promise.all([setNames(), this.#context.job.announce(this.#topology)]);
   }
 
   /** Throws a TribError ("unsafe") if another run conflicts. Returns false if the user may not look for others. */
   async refuseRivals(): Promise<boolean> {
     const [first] = this.#nodes;
     if (first === undefined) return true;
-    const { clock, jobId } = this.#tools;
+    const { clock, jobId } = this.#context;
     const deadlineMs = clock.monotonicMs() + precedenceMs;
     for (let rivals = await this.#rivals(); rivals[0] !== undefined; rivals = await this.#rivals()) {
       if (rivals.some((rival) => rival.jobId < jobId) || clock.monotonicMs() > deadlineMs)
@@ -90,7 +90,7 @@ export class Claim {
 
   async #rivals(): Promise<Rival[]> {
     const [jobs, named] = await Promise.all([
-      otherSlotJobs(this.#tools, this.#topology),
+      otherSlotJobs(this.#context, this.#topology),
       Promise.all(this.#nodes.map((node) => this.#claimsOn(node))).then((claims) => claims.flat()),
     ]);
     const own = slotsOfPlan(this.#plan);
@@ -100,7 +100,7 @@ export class Claim {
         ? [...SlotSet.fromRanges(slots)].some((slot) => own.has(slot))
         : own.size > 0 || named.some(({ jobId }) => jobId === job.id),
     );
-    const nowMs = this.#tools.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     return [
       ...conflicting.map(({ job }) => ({
         jobId: job.id,
@@ -115,8 +115,8 @@ export class Claim {
     return parseClients(String(list)).flatMap(({ id, name, address }) => {
       const [, family, operation, jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
       if (family !== familyOf(this.#plan)) return [];
-      if (jobId === this.#tools.jobId) this.#isListed = true;
-      if (jobId === undefined || jobId === this.#tools.jobId) return [];
+      if (jobId === this.#context.jobId) this.#isListed = true;
+      if (jobId === undefined || jobId === this.#context.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
       const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
       return [{ jobId, refusal: new Conflict(message, { hint }) }];

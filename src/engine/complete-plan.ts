@@ -1,9 +1,10 @@
 /** Adds what planners leave to the engine: accepted risks, protective steps, and records for resuming the plan. */
+
 import type { Topology } from '../cluster/topology.ts';
 import { newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
-import type { Plan, SafetyOptions } from '../plan/plan.ts';
+import type { Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
-import type { Tools } from '../runtime/options.ts';
+import type { Context } from '../runtime/context.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { withLibraries } from './preflight/applications.ts';
 import type { Facts } from './preflight/facts.ts';
@@ -15,9 +16,9 @@ export async function completePlan(
   given: Plan,
   topology: Topology,
   inspector: Inspector,
-  tools: Tools,
-  { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, maxLoadPercent }: SafetyOptions,
+  context: Context,
 ): Promise<Facts> {
+  const { allowEviction, ignoreLaggingReplicas, replicaTimeoutMs, maxLoadPercent } = context;
   const options = {
     ...given.options,
     ...(allowEviction === true && { allowEviction }),
@@ -28,7 +29,7 @@ export async function completePlan(
   // A resumed plan copies the libraries that are missing now.
   const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
-  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), tools);
+  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), context);
   const held = withShards(
     withHeldFollowers({ ...given, ...(listed.length > 0 && { listed }), options, steps }, followers),
     topology,

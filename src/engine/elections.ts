@@ -7,7 +7,7 @@ import { nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { type Access, Interrupted, poll } from '../runtime/context.ts';
+import { type Context, Interrupted, poll } from '../runtime/context.ts';
 import { noFailover, setBack } from '../runtime/temporary-settings.ts';
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
@@ -15,7 +15,7 @@ export async function surveyAfterElections(
   look: () => Promise<Topology>,
   steps: readonly Step[],
   plan: Plan,
-  context: Access,
+  context: Context,
 ): Promise<Topology> {
   let topology = await look();
   let isOld = false;

@@ -7,7 +7,7 @@ import { TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf } from '../plan/steps/kinds.ts';
-import { channel } from '../runtime/channel.ts';
+import { Channel } from '../runtime/channel.ts';
 import { Interrupted, type StepContext } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { TemporarySettings } from '../runtime/temporary-settings.ts';
@@ -59,30 +59,31 @@ const maxFailovers = 5;
  */
 export async function* execute(
   plan: Plan,
-  base: Omit<StepContext, 'emit' | 'failovers'>,
+  base: Omit<StepContext, 'failovers'>,
 ): AsyncGenerator<TribEvent, void> {
   const pieces = inPieces(plan.steps);
   const changed = new TemporarySettings();
   const masters = new MasterTracker(plan, base);
+  // The next steps begin only when the caller has handled the events of those before.
+  const channel = new Channel<TribEvent>();
+  const context = { ...base, emit: channel.emit, failovers: masters };
   try {
     for (let index = 0; index < pieces.length; ) {
       const group = groupAt(pieces, index);
       const steps = group.map(({ step }) => step);
       changed.begin(steps);
-      const leftOfGroup = yield* channel((emit) =>
-        runGroup(group, plan.steps.length, masters, { ...base, emit, failovers: masters }),
-      );
+      const leftOfGroup = yield* channel.until(runGroup(group, plan.steps.length, masters, context));
       index += group.length;
       const left = [...leftOfGroup, ...pieces.slice(index).map(({ step }) => step)];
-      if (leftOfGroup.length > 0 || (base.signal?.aborted === true && left.length > 0)) {
-        yield* channel((emit) => changed.setBack({ ...base, emit }));
+      if (leftOfGroup.length > 0 || (context.signal.aborted && left.length > 0)) {
+        yield* channel.until(changed.setBack(context));
         yield { type: 'interrupted', left };
         return;
       }
       changed.end(steps);
     }
   } catch (error) {
-    yield* channel((emit) => changed.setBack({ ...base, emit }));
+    yield* channel.until(changed.setBack(context));
     throw error;
   } finally {
     masters.close();

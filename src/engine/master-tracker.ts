@@ -15,6 +15,7 @@ import { mastersIn } from '../plan/steps/kinds.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import type { Failovers, StepContext } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
+import { note } from '../runtime/events.ts';
 import { clusterNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections } from './elections.ts';
@@ -144,5 +145,5 @@ export class MasterTracker implements Failovers {
 
 export function successionNote({ former, master }: Succession): TribEvent {
   const message = `${nameOfRef(former)} failed over to ${nameOfRef(master)}, which takes its place in the plan.`;
-  return { type: 'note', severity: 'note', message };
+  return note(message);
 }

@@ -1,13 +1,14 @@
 /** Waits, before the preflight is judged, for replicas that are about to be in sync, as right after `add-node`. */
+
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
-import { defaultJoinTimeoutMs } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
-import type { Tools } from '../runtime/options.ts';
+import { note, warning } from '../runtime/events.ts';
 import { pause } from '../runtime/wait-for-nodes.ts';
 import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
@@ -29,11 +30,10 @@ interface Shard {
  */
 export async function* untilReplicasSync(
   facts: Facts,
-  tools: Tools,
+  context: Context,
 ): AsyncGenerator<TribEvent, Topology | undefined> {
-  const { topology, flows, outlook, options } = facts;
-  const { joinTimeoutMs = defaultJoinTimeoutMs } = options;
-  const { pool, clock } = tools;
+  const { topology, flows, outlook } = facts;
+  const { pool, clock, joinTimeoutMs } = context;
   const startMs = clock.monotonicMs();
   const written = serversOf(flows.filter(isWritten)).map(({ id }) => id);
   const linked = new Set<string>();
@@ -60,14 +60,14 @@ export async function* untilReplicasSync(
         for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
         if (waitMs > 0) {
           const message = `A replica of ${nameOfNode(master)} did not get in sync. To find the cause: trib check ${nameOfNode(master)}`;
-          yield { type: 'note', severity: 'warning', message };
+          yield warning(message);
         }
         break;
       }
-      if (!hasWaited) yield { type: 'note', severity: 'note', message: `Waiting: ${example}.` };
+      if (!hasWaited) yield note(`Waiting: ${example}.`);
       hasWaited = true;
       yield { type: 'waiting', missing: 1, example };
-      await pause(tools, lookEveryMs);
+      await pause(context, lookEveryMs);
     }
   }
   if (!hasWaited && linked.size === 0) return undefined;

@@ -18,18 +18,8 @@ export function requireRestartMeans({ steps }: Plan, { restartNode }: OperationO
   });
 }
 
-export function restartsOf(
-  plan: Plan,
-  topology: Topology,
-  inspector: Inspector,
-  options: OperationOptions,
-): Restarts {
-  const { restartNode, restartTimeoutMs, pendingRestarts, allowDataLoss } = options;
+export function restartsOf(plan: Plan, topology: Topology, inspector: Inspector): Restarts {
   return {
-    restartNode,
-    restartTimeoutMs,
-    pendingRestarts,
-    allowDataLoss,
     topology,
     async vet(step, present) {
       const results = judge(await inspector.inspect({ ...plan, steps: [step] }, present));

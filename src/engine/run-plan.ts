@@ -7,10 +7,11 @@
 import type { Topology } from '../cluster/topology.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
+import type { Context } from '../runtime/context.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
+import { warning } from '../runtime/events.ts';
 import { Guards } from '../runtime/guards/guards.ts';
 import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
-import { accessOf, type OperationOptions, type Tools } from '../runtime/options.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
@@ -26,7 +27,7 @@ import { Tally } from './tally.ts';
 import { sampleStayingKeys } from './verify/staying-keys.ts';
 import { verify, withLosses } from './verify/verify.ts';
 
-interface RunOptions extends OperationOptions {
+interface RunContext extends Context {
   /** The operator wants slots repaired although another process moves them. */
   readonly includeMoving?: boolean;
 }
@@ -35,36 +36,35 @@ interface RunOptions extends OperationOptions {
 export async function* runPlan(
   given: Plan,
   topology: Topology,
-  tools: Tools,
-  options: RunOptions,
+  context: RunContext,
 ): AsyncGenerator<TribEvent, Finished> {
-  const tally = new Tally(given, tools.clock);
-  const isDry = options.dryRun === true;
-  if (!isDry) requireRestartMeans(given, options);
+  const tally = new Tally(given, context.clock);
+  const isDry = context.dryRun === true;
+  if (!isDry) requireRestartMeans(given, context);
   // Spares the operator a question whose answer the claim would overrule.
   if (!isDry && given.operation !== 'fix' && countMovedSlots(given) > 0)
-    await refuseBesideJobs(tools, topology);
+    await refuseBesideJobs(context, topology);
 
-  const inspector = new Inspector(tools, options);
-  const early = await completePlan(given, topology, inspector, tools, options);
-  const synced = yield* untilReplicasSync(early, tools);
-  const facts = synced === undefined ? early : await completePlan(given, synced, inspector, tools, options);
+  const inspector = new Inspector(context);
+  const early = await completePlan(given, topology, inspector, context);
+  const synced = yield* untilReplicasSync(early, context);
+  const facts = synced === undefined ? early : await completePlan(given, synced, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };
   if (plan.steps.length === 0) return tally.finished('done');
   const approved = yield* preflight(facts);
   if (isDry) {
-    yield* save(plan, options);
+    yield* save(plan, context);
     return tally.finished('planned');
   }
 
-  if (!tools.signal.aborted && options.approve !== undefined && !(await options.approve(plan, topology)))
+  if (!context.signal.aborted && context.approve !== undefined && !(await context.approve(plan, topology)))
     return tally.finished('declined');
 
-  const claim = new Claim(plan, topology, tools);
-  const guards = new Guards(tools.pool, {
+  const claim = new Claim(plan, topology, context);
+  const guards = new Guards(context.pool, {
     ...plan.options,
-    random: tools.random,
+    random: context.random,
     mayEvict: (id) => mayEvict(plan, id),
     // A sync has no end, and deletes keys that it has written.
     keysFor: (id) =>
@@ -74,28 +74,29 @@ export async function* runPlan(
   });
   try {
     await claim.announce();
-    if (options.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
+    if (context.includeMoving !== true && !(await claim.refuseRivals())) yield rivalsUnknown;
 
-    const present = await inspector.inspect(plan, yield* surveyAgain(plan, topology, tools.pool));
+    const present = await inspector.inspect(plan, yield* surveyAgain(plan, topology, context.pool));
     yield* preflight(present, approved);
-    if (tools.signal.aborted) {
+    if (context.signal.aborted) {
       yield { type: 'interrupted', left: plan.steps };
       return tally.finished('interrupted');
     }
-    yield* save(plan, options);
+    yield* save(plan, context);
 
-    const staying = await sampleStayingKeys(present, tools.pool);
-    const { pace } = tools;
-    pace.start(plan.options);
-    const restarts = restartsOf(plan, present.topology, inspector, options);
-    const means = { moveOptions: plan.options, pace, guards, restarts, atomic: atomicOf(present) };
-    yield* tally.record(execute(plan, { ...accessOf(tools, options), ...means }));
+    const staying = await sampleStayingKeys(present, context.pool);
+    context.pace?.start(plan.options);
+    const restarts = restartsOf(plan, present.topology, inspector);
+    const atomic = atomicOf(present);
+    yield* tally.record(execute(plan, { ...context, moveOptions: plan.options, guards, restarts, atomic }));
 
-    const failure = withLosses(tally.failure, yield* verify(present, { tally, guards, staying }, tools.pool));
+    const failure = withLosses(
+      tally.failure,
+      yield* verify(present, { tally, guards, staying }, context.pool),
+    );
     if (failure !== undefined) throw failure;
     if (tally.isComplete)
-      for (const message of await askWeakenings(present, tools.pool))
-        yield { type: 'note', severity: 'warning', message };
+      for (const message of await askWeakenings(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     guards.close();
@@ -103,7 +104,7 @@ export async function* runPlan(
   }
 }
 
-async function* save(plan: Plan, { savePlan }: OperationOptions): AsyncGenerator<TribEvent, void> {
+async function* save(plan: Plan, { savePlan }: Context): AsyncGenerator<TribEvent, void> {
   const file = await savePlan?.(plan);
   if (file !== undefined) yield { type: 'plan-saved', file };
 }

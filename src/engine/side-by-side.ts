@@ -64,7 +64,7 @@ export function runConcurrently<PairedStep extends Step & Pair>(
   return steps.map(async (step) => {
     await whenFree(step, 'undecided');
     try {
-      if (context.signal?.aborted === true || failed) return [step];
+      if (context.signal.aborted || failed) return [step];
       return await run(step, { take: (way) => whenFree(step, way) });
     } catch (error) {
       // Differing keys do not affect other steps.

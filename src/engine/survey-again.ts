@@ -17,6 +17,7 @@ import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { TribEvent } from '../runtime/events.ts';
+import { note } from '../runtime/events.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
 
@@ -46,7 +47,7 @@ export async function* surveyAgain(
       hint: 'Nothing was changed. Run the command again for a new plan.',
     });
   }
-  yield { type: 'note', severity: 'note', message: [heading, ...changes, 'The plan still fits.'].join(' ') };
+  yield note([heading, ...changes, 'The plan still fits.'].join(' '));
   return now;
 }
 

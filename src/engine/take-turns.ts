@@ -4,6 +4,7 @@
  * The run whose turn it is has a named connection to a few nodes, which ends with its process. This only orders the
  * runs. What keeps conflicting plans apart is their claim (claim.ts), also where a user may not name connections.
  */
+
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
 import type { Timer } from '../core/clock.ts';
@@ -11,9 +12,9 @@ import { compareTexts } from '../core/compare-texts.ts';
 import type { PlanOperation } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { Conflict } from '../runtime/conflict.ts';
-import { defaultJoinTimeoutMs } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
-import type { OperationOptions, Tools } from '../runtime/options.ts';
+import { note } from '../runtime/events.ts';
 import { isOccupied, pause } from '../runtime/wait-for-nodes.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
@@ -33,26 +34,25 @@ const replyTimeoutMs = 2000;
 export async function* inTurn<Result>(
   operation: PlanOperation,
   nodes: readonly ClusterNode[],
-  tools: Tools,
-  { dryRun, joinTimeoutMs = defaultJoinTimeoutMs }: OperationOptions,
+  context: Context,
   attempt: () => AsyncGenerator<TribEvent, Result>,
 ): AsyncGenerator<TribEvent, Result> {
-  if (dryRun === true) return yield* attempt();
-  const turn = new Turn(operation, nodes, tools);
+  if (context.dryRun === true) return yield* attempt();
+  const turn = new Turn(operation, nodes, context);
   try {
     yield* turn.take();
-    const deadlineMs = tools.clock.monotonicMs() + joinTimeoutMs;
+    const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
     for (let delayMs = pauseMs; ; delayMs = Math.min(2 * delayMs, 5000)) {
       try {
         return yield* attempt();
       } catch (error) {
         const isTemporary = error instanceof Conflict || isOccupied(error);
-        if (!isTemporary || tools.clock.monotonicMs() > deadlineMs) throw error;
+        if (!isTemporary || context.clock.monotonicMs() > deadlineMs) throw error;
         // A job that stayed announced would keep the others from their attempts.
-        tools.job.close();
-        yield { type: 'note', severity: 'note', message: `${error.message} Trying again.` };
+        context.job.close();
+        yield note(`${error.message} Trying again.`);
       }
-      await pause(tools, delayMs + tools.random.below(delayMs));
+      await pause(context, delayMs + context.random.below(delayMs));
     }
   } finally {
     turn.end();
@@ -62,23 +62,23 @@ export async function* inTurn<Result>(
 class Turn {
   readonly #operation: PlanOperation;
   readonly #witnesses: readonly ClusterNode[];
-  readonly #tools: Tools;
+  readonly #context: Context;
   readonly #pool: ClientPool;
   #renewal: Timer | undefined;
 
-  constructor(operation: PlanOperation, nodes: readonly ClusterNode[], tools: Tools) {
+  constructor(operation: PlanOperation, nodes: readonly ClusterNode[], context: Context) {
     this.#operation = operation;
     this.#witnesses = nodes
       .filter(({ view }) => view !== undefined)
       .sort((a, b) => compareTexts(a.id, b.id))
       .slice(0, witnessCount);
-    this.#tools = tools;
-    this.#pool = tools.pool.impatient();
+    this.#context = context;
+    this.#pool = context.pool.impatient();
   }
 
   /** Each run names itself before its last look, so of two runs at least one sees the other, and steps back. */
   async *take(): AsyncGenerator<TribEvent, void> {
-    const { clock, random, jobId } = this.#tools;
+    const { clock, random, jobId } = this.#context;
     const prefix = `trib-turn:${this.#operation}:`;
     const setName = (name: string) => this.#askAll(['CLIENT', 'SETNAME', name]);
     const findOther = async (): Promise<ListedClient | undefined> =>
@@ -87,7 +87,7 @@ class Turn {
         .filter(({ name }) => name.startsWith(prefix) && name !== prefix + jobId)
         .find(({ idleSeconds }) => idleSeconds < abandonedAfterSeconds);
     let isReported = false;
-    for (const startMs = clock.monotonicMs(); ; await pause(this.#tools, pauseMs + random.below(pauseMs))) {
+    for (const startMs = clock.monotonicMs(); ; await pause(this.#context, pauseMs + random.below(pauseMs))) {
       const other = await findOther();
       if (other === undefined) {
         await setName(prefix + jobId);
@@ -96,7 +96,7 @@ class Turn {
       } else if (!isReported && clock.monotonicMs() - startMs > reportAfterMs) {
         isReported = true;
         const message = `Waiting for another trib process (${this.#operation}, from ${other.address}).`;
-        yield { type: 'note', severity: 'note', message };
+        yield note(message);
       }
     }
     this.#renewal = clock.every(renewEveryMs, () => setName(prefix + jobId));

@@ -1,30 +1,31 @@
 /** Connects concurrent tasks with one consumer: tasks emit events, and one loop consumes them in order of arrival. */
 import { outcomeIgnored } from '../core/expected-errors.ts';
 
-/** Runs `task` and yields the events that it emits. Returns its result or throws its error. */
-export async function* channel<Event, Result>(
-  task: (emit: (event: Event) => void) => Promise<Result>,
-): AsyncGenerator<Event, Result> {
-  let waiting: Event[] = [];
-  let wake = (): void => {};
-  let ended = false;
-  const running = task((event) => {
-    waiting.push(event);
-    wake();
-  }).finally(() => {
-    ended = true;
-    wake();
-  });
-  // An error must not count as unhandled while events before it are still being consumed.
-  void outcomeIgnored(running);
-  for (;;) {
-    const events = waiting;
-    waiting = [];
-    yield* events;
-    if (waiting.length > 0) continue;
-    if (ended) return running;
-    await new Promise<void>((resolve) => {
-      wake = resolve;
+export class Channel<Event> {
+  readonly #waiting: Event[] = [];
+  #wake = (): void => {};
+
+  readonly emit = (event: Event): void => {
+    this.#waiting.push(event);
+    this.#wake();
+  };
+
+  /** Yields the emitted events until `task` has ended. Returns its result or throws its error. */
+  async *until<Result>(task: Promise<Result>): AsyncGenerator<Event, Result> {
+    let hasEnded = false;
+    // An error must not count as unhandled while events before it are still being consumed.
+    void outcomeIgnored(task).then(() => {
+      hasEnded = true;
+      this.#wake();
     });
+    while (!hasEnded || this.#waiting.length > 0) {
+      if (this.#waiting.length === 0) {
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
+      }
+      yield* this.#waiting.splice(0);
+    }
+    return task;
   }
 }

@@ -1,36 +1,37 @@
-/** Defines what every step needs during execution, and how steps wait. */
+/** Defines the context that an operation passes down to its steps, and how they wait. */
 
 import type { ClientPool } from '../client/pool.ts';
-import type { TlsSettings } from '../client/tls.ts';
 import { type Clock, delay } from '../core/clock.ts';
+import type { Random } from '../core/random.ts';
 import type { MoveOptions, Step } from '../plan/plan.ts';
 import type { Shard } from '../plan/shards.ts';
-import type { Credentials } from '../protocol/text/addresses.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
 import type { Guards } from './guards/guards.ts';
-import type { Pace } from './pace.ts';
+import type { Job } from './jobs/job.ts';
+import type { OperationOptions } from './options.ts';
 import type { Restarts } from './restarts.ts';
 
-/** What any work on servers has, also outside a plan. */
-export interface Access {
+/** The options of an operation, with their defaults, and what was opened for it. */
+export interface Context extends OperationOptions {
   readonly pool: ClientPool;
   readonly clock: Clock;
+  readonly random: Random;
   readonly emit: (event: TribEvent) => void;
-  /** Aborted when the operator interrupts: finish work in progress, start nothing new. */
-  readonly signal: AbortSignal | undefined;
-  /** Limits the speed of all moves together; may change while they run. */
-  readonly pace?: Pace | undefined;
-  /** Credentials for the external server from which keys are imported. */
-  readonly sourceCredentials?: Credentials | undefined;
-  readonly sourceTls?: TlsSettings | false | undefined;
-  readonly allowDataLoss?: boolean | undefined;
+  /** Aborted when the caller aborts or stops reading the events: finish work in progress, start nothing new. */
+  readonly signal: AbortSignal;
   /** How long nodes may take to know each other, to agree and to serve clients. */
   readonly joinTimeoutMs: number;
+  /** ID of this run among the running jobs. */
+  readonly jobId: string;
+  /** Answers other trib processes once the run has claimed its nodes. */
+  readonly job: Job;
+  /** Time since the operation began. */
+  readonly elapsedMs: () => number;
 }
 
 /** Only a running plan has this, so no key moves without guards. */
-export interface StepContext extends Access {
+export interface StepContext extends Context {
   readonly moveOptions: MoveOptions;
   readonly guards: Guards;
   readonly failovers: Failovers;
@@ -74,7 +75,7 @@ export class Interrupted extends Error {
  * last reason on timeout, and Interrupted if the operator interrupts.
  */
 export async function poll<Reason>(
-  context: Access,
+  context: Context,
   ask: (elapsedMs: number) => Promise<Reason | undefined>,
   giveUp: (reason: Reason) => Error,
 ): Promise<void> {
@@ -83,7 +84,7 @@ export async function poll<Reason>(
     const elapsedMs = context.clock.monotonicMs() - startMs;
     const reason = await ask(elapsedMs);
     if (reason === undefined) return;
-    if (context.signal?.aborted === true) throw new Interrupted();
+    if (context.signal.aborted) throw new Interrupted();
     if (elapsedMs > context.joinTimeoutMs) throw giveUp(reason);
     await delay(context.clock, pauseMs);
   }
@@ -93,4 +94,9 @@ export async function poll<Reason>(
 export interface Turn {
   /** Resolves when the step may move slots in this way, after conflicting steps have ended. */
   take(way: 'migrate' | 'atomic' | 'exclusive'): Promise<void>;
+}
+
+/** For work that must be finished although the operator has interrupted. */
+export function uninterruptible<Given extends Context>(context: Given): Given {
+  return { ...context, signal: new AbortController().signal };
 }

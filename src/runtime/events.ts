@@ -251,6 +251,14 @@ export interface Finished {
   readonly tookMs: number;
 }
 
+export function note(message: string): TribEvent {
+  return { type: 'note', severity: 'note', message };
+}
+
+export function warning(message: string): TribEvent {
+  return { type: 'note', severity: 'warning', message };
+}
+
 /** The last event of an operation that moves nothing. */
 export function finishedWithoutMoves(
   operation: Finished['operation'],
@@ -263,7 +271,7 @@ export function finishedWithoutMoves(
 /** The last events of an operation that found the wanted state. */
 export function unchanged(operation: Finished['operation'], state: string, tookMs: number): TribEvent[] {
   return [
-    { type: 'note', severity: 'note', message: `${state} Nothing was changed.` },
+    note(`${state} Nothing was changed.`),
     { ...finishedWithoutMoves(operation, true, tookMs), unchanged: true },
   ];
 }

@@ -1,15 +1,12 @@
-/** Defines the options and tools common to all operations. */
+/** Defines the options common to all operations. */
 
 import type { ClientOptions } from '../client/node-client.ts';
-import type { ClientPool } from '../client/pool.ts';
 import type { TlsSettings } from '../client/tls.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
 import type { Plan, SafetyOptions } from '../plan/plan.ts';
 import type { Address, Credentials } from '../protocol/text/addresses.ts';
-import { type Access, defaultJoinTimeoutMs } from './context.ts';
-import type { Job } from './jobs/job.ts';
 import type { Pace } from './pace.ts';
 import type { RestartMeans } from './restarts.ts';
 
@@ -31,37 +28,19 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   /** Stop after the plan. */
   readonly dryRun?: boolean;
   /** Called with the plan before any change; without it the plan is approved. */
-  readonly approve?: (plan: Plan, topology: Topology) => Promise<boolean>;
+  readonly approve?: ((plan: Plan, topology: Topology) => Promise<boolean>) | undefined;
   /**
    * Saves the plan before its first effect, or the plan of a dry run if requested. Returns the file name if it should
    * be reported.
    */
-  readonly savePlan?: (plan: Plan) => Promise<string | undefined>;
-  readonly joinTimeoutMs?: number;
-  /** Changes the pace of running moves. Each operation needs its own. */
-  readonly pace?: Pace;
+  readonly savePlan?: ((plan: Plan) => Promise<string | undefined>) | undefined;
+  readonly joinTimeoutMs?: number | undefined;
+  /** Changes the pace of running moves. Each operation needs its own. In a context: undefined for work that must not wait. */
+  readonly pace?: Pace | undefined;
 }
 
 /** For operations on an existing cluster. */
 export interface SeededOptions extends OperationOptions {
   /** Nodes of the cluster, tried in order. */
   readonly seeds: readonly Address[];
-}
-
-export interface Tools {
-  readonly pool: ClientPool;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly pace: Pace;
-  /** ID of this run among the running jobs. */
-  readonly jobId: string;
-  /** Answers other trib processes once the run has claimed its nodes. */
-  readonly job: Job;
-  /** Aborted when the caller aborts the operation or stops reading its events. */
-  readonly signal: AbortSignal;
-}
-
-export function accessOf({ pool, clock, signal }: Tools, options: OperationOptions): Omit<Access, 'emit'> {
-  const { sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs = defaultJoinTimeoutMs } = options;
-  return { pool, clock, signal, sourceCredentials, sourceTls, allowDataLoss, joinTimeoutMs };
 }

@@ -30,8 +30,7 @@ export interface RestartMeans {
 
 export const defaultRestartTimeoutMs = 300_000;
 
-export interface Restarts extends RestartMeans {
-  readonly allowDataLoss?: boolean | undefined;
+export interface Restarts {
   /** The latest survey, which has the present addresses. */
   topology: Topology;
   /** Applies the preflight to a failover and returns its warnings. Throws a TribError if it refuses. */

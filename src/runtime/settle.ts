@@ -19,8 +19,8 @@ import { delay } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { maxLoadingMs } from '../survey/at-rest.ts';
 import { survey } from '../survey/survey.ts';
+import type { Context } from './context.ts';
 import type { TribEvent } from './events.ts';
-import type { Tools } from './options.ts';
 
 /** Changes propagate within one or two node timeouts; a longer disagreement does not resolve itself. */
 const usualTimeoutMs = 10_000;
@@ -29,7 +29,7 @@ const longestPauseMs = 250;
 
 /** On timeout, returns the cluster as it is; the planner reports its problems. */
 export async function* surveySettled(
-  { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
+  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
   seeds: readonly Address[],
   timeoutMs = usualTimeoutMs,
 ): AsyncGenerator<TribEvent, Topology> {

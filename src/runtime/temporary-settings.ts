@@ -7,7 +7,8 @@ import { OtherServer } from '../client/proof.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import type { Access } from './context.ts';
+import type { Context } from './context.ts';
+import { warning } from './events.ts';
 
 export const noFailover = 'cluster-replica-no-failover';
 export const allowMigration = 'cluster-allow-replica-migration';
@@ -32,7 +33,7 @@ export class TemporarySettings {
   }
 
   /** Restores all settings at once after the plan ended early. */
-  async setBack(context: Access): Promise<void> {
+  async setBack(context: Context): Promise<void> {
     for (const change of this.#changes.splice(0)) {
       if (change.kind === 'replica-failover') await setBack(change.nodes, noFailover, 'no', context);
       else await setBack([change.node], allowMigration, 'yes', context);
@@ -49,7 +50,7 @@ export async function setDirective(
   node: Peer,
   name: string,
   value: string,
-  { pool }: Pick<Access, 'pool'>,
+  { pool }: Pick<Context, 'pool'>,
 ): Promise<void> {
   await pool.at(node).demand(['CONFIG', 'SET', name, value], { repeatable: true });
 }
@@ -58,7 +59,7 @@ export async function setDirective(
 export type Presence = 'there' | 'silent' | 'gone';
 
 /** Checks a node without waiting for one that is gone. */
-export async function presenceOf(node: NodeRef, { pool }: Pick<Access, 'pool'>): Promise<Presence> {
+export async function presenceOf(node: NodeRef, { pool }: Pick<Context, 'pool'>): Promise<Presence> {
   const client = pool.at(node);
   const ask = (): Promise<Presence> =>
     client.pipeline([['PING']]).then(
@@ -77,7 +78,7 @@ export async function presenceOf(node: NodeRef, { pool }: Pick<Access, 'pool'>):
 /** For a node that is gone: the error that names the server at its address, if there is one. */
 export async function displacementOf(
   node: NodeRef,
-  { pool }: Pick<Access, 'pool'>,
+  { pool }: Pick<Context, 'pool'>,
 ): Promise<OtherServer | undefined> {
   const error: unknown = await pool
     .at(node)
@@ -94,14 +95,14 @@ export async function setBack(
   nodes: readonly NodeRef[],
   name: string,
   value: string,
-  context: Access,
+  context: Context,
 ): Promise<boolean> {
   const restoring = nodes.map(async (node) => {
     if ((await presenceOf(node, context)) !== 'gone') return restoreDirective(node, name, value, context);
     const other = await displacementOf(node, context);
     if (other === undefined) return true;
     const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
-    context.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
     return true;
   });
   return !(await Promise.all(restoring)).includes(false);
@@ -112,7 +113,7 @@ export async function restoreDirective(
   node: Peer,
   name: string,
   value: string,
-  context: Access,
+  context: Context,
 ): Promise<boolean> {
   try {
     await setDirective(node, name, value, context);
@@ -121,7 +122,7 @@ export async function restoreDirective(
     if (!(error instanceof TribError)) throw error;
     const { host, port } = node.address;
     const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${value}`;
-    context.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
     return false;
   }
 }

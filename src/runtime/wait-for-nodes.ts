@@ -8,8 +8,9 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { SharedAddress } from '../survey/addresses.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 import { NodeRefuses } from '../survey/outage.ts';
+import type { Context } from './context.ts';
 import type { TribEvent } from './events.ts';
-import type { Tools } from './options.ts';
+import { note } from './events.ts';
 
 export interface WaitForNodesOptions {
   /** How long to wait for the nodes to resolve, start and load their data. By default they must answer at once. */
@@ -26,18 +27,17 @@ const patienceMs = 2000;
  */
 export async function* waitForNodes(
   addresses: readonly Address[],
-  tools: Tools,
-  { waitForNodesMs }: WaitForNodesOptions,
+  context: Context & WaitForNodesOptions,
   whatElse: (pool: ClientPool) => Promise<string[]> = async () => [],
 ): AsyncGenerator<TribEvent, void> {
+  const { clock, waitForNodesMs } = context;
   if (waitForNodesMs === undefined) return;
-  const { clock } = tools;
   const deadlineMs = clock.monotonicMs() + waitForNodesMs;
   const connectTimeoutMs = Math.min(
-    tools.pool.options.connectTimeoutMs,
+    context.pool.options.connectTimeoutMs,
     Math.max(patienceMs, waitForNodesMs),
   );
-  const pool = new ClientPool({ ...tools.pool.options, patienceMs: 0, connectTimeoutMs }, clock);
+  const pool = new ClientPool({ ...context.pool.options, patienceMs: 0, connectTimeoutMs }, clock);
   try {
     for (let isFirst = true; ; isFirst = false) {
       const looks = [...addresses.map((address) => whyLoading(pool, address)), whatElse(pool)];
@@ -49,14 +49,9 @@ export async function* waitForNodes(
         throw new TribError('timeout', [`Not all nodes are ready after ${limit}:`, ...missing].join('\n  '), {
           hint: 'Nothing was changed. Check the names and the logs of these nodes, or raise --wait-for-nodes.',
         });
-      if (isFirst)
-        yield {
-          type: 'note',
-          severity: 'note',
-          message: [`Waiting up to ${limit} for nodes.`, ...missing].join(' '),
-        };
+      if (isFirst) yield note([`Waiting up to ${limit} for nodes.`, ...missing].join(' '));
       yield { type: 'waiting', missing: missing.length, example };
-      await pause(tools, lookEveryMs);
+      await pause(context, lookEveryMs);
     }
   } finally {
     pool.close();
@@ -85,7 +80,7 @@ export function isOccupied(error: unknown): error is NodeRefuses {
 }
 
 /** For waits outside a plan. Throws a TribError ("interrupted") if the operation was aborted. */
-export async function pause({ clock, signal }: Tools, ms: number): Promise<void> {
+export async function pause({ clock, signal }: Context, ms: number): Promise<void> {
   await delay(clock, ms);
   if (signal.aborted) throw new TribError('interrupted', 'Interrupted while waiting.');
 }

@@ -10,6 +10,7 @@ import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { isUnknownCommand } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
+import { warning } from '../runtime/events.ts';
 import { serverOfPlan } from '../survey/addresses.ts';
 import { poolOfSource } from './import-keys/source.ts';
 
@@ -22,7 +23,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
   const wanted = await visibleLibrariesOf(source);
   if (wanted === undefined) {
     const message = `${formatAddress(source.address)} refuses FUNCTION LIST, so no function libraries were copied. If the cluster has any, load them on ${formatAddress(target.address)}.`;
-    context.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
     return 'already';
   }
   if (wanted.size === 0) return 'already';

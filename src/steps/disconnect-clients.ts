@@ -1,8 +1,10 @@
 /** Closes the connections of applications to a server, so that they ask where their data is now. */
+
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import type { Access } from '../runtime/context.ts';
+import type { Context } from '../runtime/context.ts';
+import { note } from '../runtime/events.ts';
 
 export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) => [
   'CLIENT',
@@ -11,11 +13,11 @@ export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) 
   type,
 ]);
 
-export async function disconnectClients(client: NodeClient, access: Access): Promise<void> {
+export async function disconnectClients(client: NodeClient, context: Context): Promise<void> {
   noteConnectedClients(
     client,
     await client.pipeline(killCommands, { repeatable: true }).catch(ifFailed([])),
-    access,
+    context,
   );
 }
 
@@ -23,9 +25,9 @@ export async function disconnectClients(client: NodeClient, access: Access): Pro
 export function noteConnectedClients(
   { address }: NodeClient,
   replies: readonly Reply[],
-  { emit }: Access,
+  { emit }: Context,
 ): void {
   if (replies.length > 0 && !replies.some((reply) => reply instanceof ReplyError)) return;
   const message = `${formatAddress(address)} did not accept CLIENT KILL, so applications may still be connected to it.`;
-  emit({ type: 'note', severity: 'note', message });
+  emit(note(message));
 }

@@ -8,7 +8,8 @@ import type { Peer } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
+import { poll, type StepContext, uninterruptible } from '../runtime/context.ts';
+import { warning } from '../runtime/events.ts';
 
 /** Only warns if that fails, since the node has left its shard either way. */
 export async function emptyFiles(node: Peer, context: StepContext): Promise<void> {
@@ -16,7 +17,7 @@ export async function emptyFiles(node: Peer, context: StepContext): Promise<void
   let info: InfoFields = new Map();
   const untilIdle = (): Promise<void> =>
     poll(
-      { ...context, signal: undefined },
+      uninterruptible(context),
       async () => {
         info = parseInfo(String(await client.demand(['INFO', 'persistence'], { repeatable: true })));
         return ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'].find(
@@ -37,6 +38,6 @@ export async function emptyFiles(node: Peer, context: StepContext): Promise<void
     if (!(error instanceof TribError)) throw error;
     const file = info.get('aof_enabled') === '1' ? 'append only file' : 'RDB file';
     const message = `The ${file} of ${formatAddress(node.address)} may still have keys: ${error.message.replace(/\.$/, '')}. Delete that file before the node starts again.`;
-    context.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
   }
 }

@@ -2,6 +2,7 @@
  * Makes all other nodes forget one: sends CLUSTER FORGET to all at once, since gossip can add the node again after 60
  * s. Includes replicas, which gossip too.
  */
+
 import { ReplyError, refusal } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
 import { TribError } from '../core/errors.ts';
@@ -11,6 +12,7 @@ import { formatAddress } from '../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
+import { warning } from '../runtime/events.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const patienceMs = 5000;
@@ -82,11 +84,11 @@ function reportUnreachable(
 ): void {
   unreachable.add(node.id);
   const name = formatAddress(node.address);
-  context.emit({
-    type: 'note',
-    severity: 'warning',
-    message: `${name} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`,
-  });
+  context.emit(
+    warning(
+      `${name} is unreachable. When it returns, it may add ${step.name} to the cluster again; then run trib del-node again.`,
+    ),
+  );
 }
 
 /**

@@ -60,7 +60,7 @@ export async function gatherKeys(
   const hides = hidesUnownedKeys(versionOf(info));
   let did = false;
   for (let at = 0; at < slots.length; at += slotsAtOnce) {
-    if (context.signal?.aborted === true) return { ...step, slots: rangesOf(slots.slice(at)) };
+    if (context.signal.aborted) return { ...step, slots: rangesOf(slots.slice(at)) };
     const chunk = slots.slice(at, at + slotsAtOnce);
     const importing = new Set(own.importing.map(({ slot }) => slot));
     const counts = await countKeys(source, chunk);

@@ -10,6 +10,7 @@ import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { keepsForeignOffset, versionOf } from '../protocol/text/server-replies.ts';
 import { Interrupted, poll, type StepContext } from '../runtime/context.ts';
+import { warning } from '../runtime/events.ts';
 import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
 import { askPatiently } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
@@ -96,7 +97,7 @@ async function untilSynchronised(node: NodeRef, context: StepContext): Promise<v
   } catch (error) {
     if (error instanceof Interrupted || !(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
-    emit({ type: 'note', severity: 'warning', message });
+    emit(warning(message));
   }
 }
 

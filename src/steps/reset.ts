@@ -11,6 +11,7 @@ import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
+import { warning } from '../runtime/events.ts';
 import { displacementOf, presenceOf } from '../runtime/temporary-settings.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
@@ -25,7 +26,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
       other === undefined
         ? `${name} does not answer, so it was not reset and still has the cluster's configuration. When it returns, run CLUSTER RESET SOFT on it.`
         : `${other.message} It was not reset.`;
-    context.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
     return 'already';
   }
   // A hard reset has given it another ID.

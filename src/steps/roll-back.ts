@@ -52,7 +52,7 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<'d
   // Replicas leave a master that has no slot.
   const atOnce = Math.max(1, Math.min(slotsAtOnce, SlotSet.fromRanges(ofOwner.slots).size - 1));
   for (let at = 0; at < slots.length; at += atOnce) {
-    if (context.signal?.aborted === true) return { ...step, slots: rangesOf(slots.slice(at)) };
+    if (context.signal.aborted) return { ...step, slots: rangesOf(slots.slice(at)) };
     await returnKeys(step, slots.slice(at, at + atOnce), drainer, context);
   }
   await guard.settle(context);

@@ -21,7 +21,7 @@ async function rounds(...texts: string[]): Promise<string[][]> {
       await new Promise<void>((resolve) => enders.push(resolve));
       return [];
     },
-    { signal: undefined },
+    { signal: new AbortController().signal },
   );
   while (enders.length > 0 || begun.flat().length < texts.length) {
     await new Promise((resolve) => setImmediate(resolve));
@@ -55,7 +55,7 @@ describe('runConcurrently', () => {
         log.push('end');
         return [];
       },
-      { signal: undefined },
+      { signal: new AbortController().signal },
     );
     await Promise.all(all);
     expect(log.slice(0, log.indexOf('end')).sort()).toEqual(['other', 'shared']);
@@ -69,7 +69,7 @@ describe('runConcurrently', () => {
           if (target.address.port === 2) throw new Error('broken');
           return [];
         },
-        { signal: undefined },
+        { signal: new AbortController().signal },
       ),
     );
     expect(results.map(({ status }) => status)).toEqual(['rejected', 'fulfilled']);

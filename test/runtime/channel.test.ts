@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { channel } from '../../src/runtime/channel.ts';
+import { Channel } from '../../src/runtime/channel.ts';
+
+function channel<Event, Result>(task: (emit: (event: Event) => void) => Promise<Result>) {
+  const events = new Channel<Event>();
+  return events.until(task(events.emit));
+}
 
 async function collect<Event, Result>(
   generator: AsyncGenerator<Event, Result>,

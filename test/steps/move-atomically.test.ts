@@ -35,7 +35,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     slots: [{ first, last }],
   });
 
-  function running(options: Partial<MoveOptions> = {}, signal?: AbortSignal) {
+  function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal) {
     const events: TribEvent[] = [];
     pool?.close();
     pool = new ClientPool({ ...defaultClientOptions, patienceMs: 1000 }, systemClock);

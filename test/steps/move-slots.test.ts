@@ -45,7 +45,7 @@ interface Running {
   readonly context: StepContext;
 }
 
-function running(options: Partial<MoveOptions> = {}, signal?: AbortSignal): Running {
+function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal): Running {
   const events: TribEvent[] = [];
   pool?.close();
   pool = new ClientPool({ ...defaultClientOptions, patienceMs: 3000 }, systemClock);

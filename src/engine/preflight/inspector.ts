@@ -10,7 +10,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
 import { type End, idsOf } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import type { Context } from '../../runtime/context.ts';
 import { poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
@@ -39,20 +39,18 @@ const outdatedBytes = 500_000;
 type Connect = (end: End, purpose?: string) => NodeClient;
 
 export class Inspector {
-  readonly #tools: Tools;
-  readonly #options: OperationOptions;
+  readonly #context: Context;
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
   readonly #measured = new Map<string, { readonly dataBytes: number; readonly loads: readonly Load[] }>();
 
-  constructor(tools: Tools, options: OperationOptions) {
-    this.#tools = tools;
-    this.#options = options;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   /** Throws a TribError if a server that answered the survey no longer does. */
   async inspect(plan: Plan, topology: Topology): Promise<Facts> {
-    const { pool } = this.#tools;
-    const sources = poolOfSource(pool, this.#options);
+    const { pool } = this.#context;
+    const sources = poolOfSource(pool, this.#context);
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
       end.id === '' ? sources.at(external.get(nameOf(end)) ?? end, purpose) : pool.at(end, purpose);
@@ -80,7 +78,7 @@ export class Inspector {
         outlook,
         plan,
         topology,
-        options: this.#options,
+        options: this.#context,
         flows,
         dialect,
         denials: await denialsOf(flows),
@@ -104,7 +102,7 @@ export class Inspector {
     const steps = new Set(routes.map(({ step }) => step));
     const measureStep = async (step: Step): Promise<Flow[]> => {
       const own = routes.filter((route) => route.step === step);
-      const effort = effortFor(own, routes, this.#options.dryRun === true);
+      const effort = effortFor(own, routes, this.#context.dryRun === true);
       const name = JSON.stringify([
         step,
         effort,
@@ -113,7 +111,7 @@ export class Inspector {
       const { dataBytes } = memoryOf(own[0]?.source?.info ?? new Map());
       let known = this.#measured.get(name);
       if (known === undefined || dataBytes > known.dataBytes * outdatedGrowth + outdatedBytes) {
-        const scope = { topology, effort, steps: steps.size, connect, clock: this.#tools.clock };
+        const scope = { topology, effort, steps: steps.size, connect, clock: this.#context.clock };
         known = { dataBytes, loads: await measure(step, own, scope) };
         this.#measured.set(name, known);
       }

@@ -7,10 +7,11 @@ import { missingFor } from '../../cluster/readiness.ts';
 import { nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { inTurn } from '../../engine/take-turns.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import { type TribEvent, unchanged } from '../../runtime/events.ts';
-import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { librariesOf } from '../../steps/copy-functions.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
@@ -33,23 +34,22 @@ export interface AddNodeOptions extends SeededOptions, WaitForNodesOptions {
  * later.
  */
 export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const { pool, clock } = tools;
-    const startMs = clock.monotonicMs();
-    yield* waitForNodes([options.newNode], tools, options, (impatient) => whyUnavailable(impatient, options));
+  return withContext(options, async function* (context) {
+    const { pool, clock } = context;
+    yield* waitForNodes([options.newNode], context, (impatient) => whyUnavailable(impatient, options));
     const look = (): Promise<Topology> => whenSettled(() => survey(pool, options.seeds), clock);
     const first = await look();
     const request = options.request(first);
     // Runs that chose at the same time would all choose the same master.
     const choosesMaster = request.as === 'replica' && request.masterId === undefined;
     if (options.ifNotExists !== true && !choosesMaster) {
-      yield* add(first, request, tools, options);
+      yield* add(first, request, context);
       return;
     }
-    yield* inTurn('add-node', slotHolders(first), tools, options, async function* () {
+    yield* inTurn('add-node', slotHolders(first), context, async function* () {
       const topology = await look();
-      if (options.ifNotExists === true) yield* addIfMissing(topology, request, tools, options, startMs);
-      else yield* add(topology, request, tools, options);
+      if (options.ifNotExists === true) yield* addIfMissing(topology, request, context);
+      else yield* add(topology, request, context);
     });
   });
 }
@@ -66,34 +66,31 @@ async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Prom
 async function* add(
   topology: Topology,
   { as, masterId }: AddNodeRequest,
-  tools: Tools,
-  options: AddNodeOptions,
+  context: Context & AddNodeOptions,
 ): AsyncGenerator<TribEvent, void> {
   yield { type: 'checked', topology, findings: findProblems(topology) };
-  const master = masterId === undefined ? undefined : await masterNamed(tools.pool, topology, masterId);
-  const newcomer = await surveyNewcomer(tools.pool, options.newNode);
+  const master = masterId === undefined ? undefined : await masterNamed(context.pool, topology, masterId);
+  const newcomer = await surveyNewcomer(context.pool, context.newNode);
   const plan = planAddNode(topology, newcomer, { as, masterId: master?.id });
-  yield yield* runPlan(plan, topology, tools, options);
+  yield yield* runPlan(plan, topology, context);
 }
 
 async function* addIfMissing(
   topology: Topology,
   { as, masterId }: AddNodeRequest,
-  tools: Tools,
-  options: AddNodeOptions,
-  startMs: number,
+  context: Context & AddNodeOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const { pool, clock } = tools;
+  const { pool } = context;
   yield { type: 'checked', topology, findings: findProblems(topology) };
   const master = masterId === undefined ? undefined : await nodeNamed(pool, topology, masterId);
-  const newcomer = await withoutCopiedLibraries(pool, topology, await surveyNewcomer(pool, options.newNode));
+  const newcomer = await withoutCopiedLibraries(pool, topology, await surveyNewcomer(pool, context.newNode));
   const plan = planRestOfAddNode(topology, newcomer, { as, masterId: master?.id });
   if (plan !== undefined) {
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
     return;
   }
   const state = `${nameOfNode(newcomer.node)} is in the cluster already, as ${roleOf(topology, newcomer.node)}.`;
-  yield* unchanged('add-node', state, clock.monotonicMs() - startMs);
+  yield* unchanged('add-node', state, context.elapsedMs());
 }
 
 /** An interrupted run may have given the node the functions of the cluster. */

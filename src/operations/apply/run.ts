@@ -8,16 +8,16 @@ import { messageOf, TribError } from '../../core/errors.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { channel } from '../../runtime/channel.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import { accessOf, type OperationOptions, type Tools } from '../../runtime/options.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
@@ -31,15 +31,11 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
 
 /** Ends with a "finished" event. Throws a TribError ("unsafe") before any change if the plan is stale. */
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const { plan: saved, seeds = [] } = options;
-    yield* waitForNodes(
-      seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address),
-      tools,
-      options,
-    );
-    const located = await relocated(saved, seeds, tools.pool);
-    const found = yield* surveyFor(located, tools, options);
+    yield* waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
+    const located = await relocated(saved, seeds, context.pool);
+    const found = await surveyFor(located, context);
     const given = seeds.length > 0 ? relocate(located, found) : located;
     yield { type: 'surveyed', topology: found };
     const successions = given.operation === 'create' ? [] : successionsIn(given.steps, given, found);
@@ -52,7 +48,7 @@ export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
         hint: `Nothing was changed. ${remedyFor(plan, topology)}`,
       });
     }
-    yield yield* runPlan(withoutDoneMoves(plan, topology), topology, tools, options);
+    yield yield* runPlan(withoutDoneMoves(plan, topology), topology, context);
   });
 }
 
@@ -64,27 +60,22 @@ async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool
 }
 
 /** Surveys the cluster after its nodes agree and elections have ended. */
-async function* surveyFor(
-  plan: Plan,
-  tools: Tools,
-  options: ApplyOptions,
-): AsyncGenerator<TribEvent, Topology> {
-  if (plan.operation === 'create') return surveyApart(plan, tools);
-  const { pool, clock } = tools;
+async function surveyFor(plan: Plan, context: Context & ApplyOptions): Promise<Topology> {
+  if (plan.operation === 'create') return surveyApart(plan, context);
+  const { pool, clock } = context;
   const seeds = [
     plan.seed,
-    ...(options.seeds ?? []),
+    ...(context.seeds ?? []),
     ...(plan.listed ?? []),
     ...nodesInPlan(plan).map(({ address }) => address),
   ];
   const look = async (): Promise<Topology> =>
     withNewcomers(plan, await whenSettled(() => survey(pool, seeds), clock), pool);
-  const context = accessOf(tools, options);
-  return yield* channel((emit) => surveyAfterElections(look, plan.steps, plan, { ...context, emit }));
+  return surveyAfterElections(look, plan.steps, plan, context);
 }
 
 /** Queries each node, since the nodes of a new cluster may not know each other yet. */
-async function surveyApart(plan: Plan, { pool }: Tools): Promise<Topology> {
+async function surveyApart(plan: Plan, { pool }: Context): Promise<Topology> {
   const nodes = nodesInPlan(plan);
   const answers = await Promise.all(
     nodes.map(({ address }) =>

@@ -6,16 +6,13 @@
  * move, and checks this again at the end.
  */
 
-import type { ClientPool } from '../../client/pool.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import { type Finding, findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
-import type { Clock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { outcomeIgnored } from '../../core/expected-errors.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import {
   type BackupFile,
   type BackupManifest,
@@ -28,8 +25,9 @@ import {
 } from '../../plan/backup-manifest.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { channel } from '../../runtime/channel.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
+import { warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { BackupFolder } from '../../transfer/backup/folder.ts';
@@ -54,16 +52,15 @@ const ownersChanged = 'Slots changed owners during the backup, so keys may be mi
  * the folder is in use, "failed" if a shard or the disk fails; the folder is then left empty.
  */
 export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool, clock, signal: interruption }) {
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* (context) {
+    const { pool, clock, signal: interruption } = context;
     const createdAt = new Date(clock.nowMs()).toISOString();
-    const topology = yield* surveySettled({ pool, clock }, options.seeds);
+    const topology = yield* surveySettled(context, options.seeds);
     const findings = findProblems(topology);
     yield { type: 'checked', topology, findings };
     const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
     if (losses.length > 0 && options.partial !== true) throw lostData(losses);
-    for (const { message } of losses)
-      yield { type: 'note', severity: 'warning', message: `${message} ${savesPoorerCopy}` };
+    for (const { message } of losses) yield warning(`${message} ${savesPoorerCopy}`);
     const { shards, missing } = await chooseSources(topology, pool, clock);
     const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(findings)];
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
@@ -74,20 +71,15 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       ok: outcome === 'done',
       slots: coveredBy(shards).size,
       keys: files.reduce((sum, { keys }) => sum + keys, 0),
-      tookMs: Math.round(clock.monotonicMs() - startMs),
+      tookMs: Math.round(context.elapsedMs()),
     });
     const folder = await BackupFolder.prepare(options.dir, clock);
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, interruption]);
-    let saving: Promise<unknown> | undefined;
     let isSettled = false;
     try {
-      const files = yield* channel<TribEvent, BackupFile[]>((emit) => {
-        const saved = saveShards(shards, folder, { pool, clock, emit, signal }, stop);
-        saving = saved;
-        return saved;
-      });
-      const after = surveySettled({ pool, clock }, [topology.seed, ...options.seeds]);
+      const files = await saveShards(shards, folder, { ...context, signal }, stop);
+      const after = surveySettled(context, [topology.seed, ...options.seeds]);
       if (options.partial === true) yield* warnIfMoved(topology, after);
       else refuseMoved(topology, yield* after);
       const manifest: BackupManifest = {
@@ -110,11 +102,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
       yield finished('interrupted', []);
     } finally {
       // The consumer stopped reading events.
-      if (!isSettled) {
-        stop.abort();
-        await outcomeIgnored(saving);
-        await folder.abandon();
-      }
+      if (!isSettled) await folder.abandon();
     }
   });
 }
@@ -144,24 +132,17 @@ function lostData(losses: readonly Finding[]): TribError {
   });
 }
 
-interface Saving {
-  readonly pool: ClientPool;
-  readonly clock: Clock;
-  readonly emit: (event: TribEvent) => void;
-  readonly signal: AbortSignal;
-}
-
 /** Saves all shards concurrently. The first failure stops the others; its error is thrown when all have ended. */
 async function saveShards(
   shards: readonly ShardSource[],
   folder: BackupFolder,
-  saving: Saving,
+  context: Context,
   stop: AbortController,
 ): Promise<BackupFile[]> {
   let first: unknown;
   const results = await Promise.all(
     shards.map((shard) =>
-      saveShard(shard, folder, saving).catch((error: unknown) => {
+      saveShard(shard, folder, context).catch((error: unknown) => {
         first ??= error;
         stop.abort();
         return undefined;
@@ -175,11 +156,11 @@ async function saveShards(
 async function saveShard(
   { master, from }: ShardSource,
   folder: BackupFolder,
-  { pool, clock, emit, signal }: Saving,
+  { pool, clock, emit, signal }: Context,
 ): Promise<BackupFile> {
   const file = fileNameOf(master);
   emit({ type: 'file-started', file, node: from.address, master: master.address });
-  const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  const warn = (message: string): void => emit(warning(message));
   if (master.view === undefined)
     warn(
       `${nameOfNode(master)} is unreachable, so it is unknown whether its replica ${nameOfNode(from)} has its latest writes.`,
@@ -237,7 +218,7 @@ async function* warnIfMoved(
     if (!(error instanceof TribError)) throw error;
     message = `It is unknown whether slots changed owners during the backup. ${error.message}`;
   }
-  yield { type: 'note', severity: 'warning', message };
+  yield warning(message);
 }
 
 function ownership(topology: Topology): string {

@@ -9,10 +9,9 @@ import { hasAddress } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isBusy } from '../../protocol/text/server-replies.ts';
-import { channel } from '../../runtime/channel.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
@@ -45,34 +44,30 @@ type Replied = TribEvent & { readonly type: 'replied' };
  * without surveying them first, so that a node that hangs does not delay the others.
  */
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool, clock }) {
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* ({ pool, clock, emit, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
-    const ok = yield* channel<TribEvent, boolean>(async (emit) => {
-      const replies = new Map<number, Replied>();
-      let shown = 0;
-      let inOrder = true;
-      const show = (): void => {
-        for (const [index, reply] of [...replies].sort(([a], [b]) => a - b)) {
-          if (inOrder && index !== shown) return;
-          replies.delete(index);
-          shown++;
-          emit(reply);
-        }
-      };
-      const asking = wanted.map(async (node, index) => {
-        const reply = await ask(pool, node, options);
-        replies.set(index, reply);
-        show();
-        return reply.ok;
-      });
-      const all = Promise.all(asking);
-      await Promise.race([all, delay(clock, orderedMs)]);
-      inOrder = false;
+    const replies = new Map<number, Replied>();
+    let shown = 0;
+    let inOrder = true;
+    const show = (): void => {
+      for (const [index, reply] of [...replies].sort(([a], [b]) => a - b)) {
+        if (inOrder && index !== shown) return;
+        replies.delete(index);
+        shown++;
+        emit(reply);
+      }
+    };
+    const asking = wanted.map(async (node, index) => {
+      const reply = await ask(pool, node, options);
+      replies.set(index, reply);
       show();
-      return (await all).every(Boolean);
+      return reply.ok;
     });
-    yield finishedWithoutMoves('call', ok, clock.monotonicMs() - startMs);
+    const all = Promise.all(asking);
+    await Promise.race([all, delay(clock, orderedMs)]);
+    inOrder = false;
+    show();
+    yield finishedWithoutMoves('call', (await all).every(Boolean), elapsedMs());
   });
 }
 

@@ -1,4 +1,5 @@
 /** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
+
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
 import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
@@ -6,8 +7,8 @@ import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import { runningJobs } from '../../runtime/jobs/running-jobs.ts';
-import type { Tools } from '../../runtime/options.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
@@ -17,7 +18,7 @@ const reconnectMs = 300;
 
 /** `topology`: surveyed with `checkedParts`. Throws a TribError if no seed answers any more. */
 export async function confirmedFindings(
-  { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
+  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
   topology: Topology,
   seeds: readonly Address[],
 ): Promise<Finding[]> {

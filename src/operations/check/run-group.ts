@@ -1,8 +1,9 @@
 /** Surveys a group of Sentinels and reports its problems. Changes nothing. */
+
 import { delay } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { Tools } from '../../runtime/options.ts';
 import { findGroupProblems, hasGroupErrors, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { withWriteStates } from '../../survey/write-states.ts';
@@ -13,7 +14,7 @@ const pauseMs = 250;
 
 /** Ends with a "finished" event; `ok` if there are no errors. Throws a TribError if no seed answers. */
 export async function* checkGroup(
-  { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
+  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
   seeds: readonly Address[],
 ): AsyncGenerator<TribEvent, void> {
   const startMs = clock.monotonicMs();

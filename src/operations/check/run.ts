@@ -1,14 +1,16 @@
 /** Surveys a cluster, or a group of Sentinels, and reports its problems. Changes nothing. */
+
 import { type Finding, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import { movingSlots } from '../../runtime/jobs/moving-slots.ts';
-import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
@@ -26,32 +28,31 @@ export interface CheckOptions extends SeededOptions {
 
 /** Ends with a "finished" event; `ok` if there are no errors. Throws a TribError if no seed answers. */
 export function check(options: CheckOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const startMs = tools.clock.monotonicMs();
-    const topology = await unlessSentinel(survey(tools.pool, options.seeds, checkedParts));
-    if (topology === undefined) yield* checkGroup(tools, options.seeds);
-    else yield* checkTopology(tools, topology, options, startMs);
+  return withContext(options, async function* (context) {
+    const topology = await unlessSentinel(survey(context.pool, options.seeds, checkedParts));
+    if (topology === undefined) yield* checkGroup(context, options.seeds);
+    else yield* checkTopology(context, topology, options);
   });
 }
 
 /** What a check needs beside the roles and slots of the nodes. */
 export const checkedParts: SurveyOptions = { settings: true, migrations: true, reportDenied: true };
 
-/** Reports the problems of a cluster that was surveyed with `checkedParts`. The check began at `startMs`. */
+/** Reports the problems of a cluster that was surveyed with `checkedParts`. */
 export async function* checkTopology(
-  { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
+  context: Context,
   topology: Topology,
   options: CheckOptions,
-  startMs: number,
 ): AsyncGenerator<TribEvent, void> {
-  const found = await confirmedFindings({ pool, clock }, topology, options.seeds);
+  const { pool } = context;
+  const found = await confirmedFindings(context, topology, options.seeds);
   const searched = options.searchOwners ?? false;
   // Every slot in doubt causes an error among the findings.
   const doubtful = hasErrors(found) || searched ? slotsInDoubt(topology) : new SlotSet();
   const searchedFacts = searched ? await askSlotFacts(pool, topology, true) : undefined;
   const findings = searchedFacts === undefined ? found : withStrays(found, topology, searchedFacts);
   yield { type: 'checked', topology, findings };
-  const moves = await movingSlots({ pool, clock }, topology);
+  const moves = await movingSlots(context, topology);
   if (moves.length > 0) yield { type: 'slots-moving', moves };
   if (doubtful.size > 0 || searched) {
     const facts = searchedFacts ?? (await askSlotFacts(pool, topology, false));
@@ -61,7 +62,7 @@ export async function* checkTopology(
   }
   const judged = options.judge?.(findings, topology) ?? findings;
   const ok = !hasErrors(judged) && (!searched || doubtful.size === 0);
-  yield finishedWithoutMoves('check', ok, clock.monotonicMs() - startMs);
+  yield finishedWithoutMoves('check', ok, context.elapsedMs());
 }
 
 /** A plain `trib fix` finds the keys of slots that are in doubt. */
@@ -75,7 +76,7 @@ function withStrays(found: readonly Finding[], topology: Topology, facts: SlotFa
 
 /** Surveys a cluster, or a group of Sentinels, without checking it. */
 export function look(options: LookOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool }) {
+  return withContext(options, async function* ({ pool }) {
     const topology = await unlessSentinel(survey(pool, options.seeds, { migrations: true }));
     yield topology === undefined
       ? { type: 'group-surveyed', group: await surveyGroup(pool, options.seeds) }

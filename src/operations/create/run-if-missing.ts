@@ -1,4 +1,5 @@
 /** Runs `trib create --if-not-exists`: creates the cluster, finishes it, or waits until the existing one is ready. */
+
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
@@ -10,9 +11,8 @@ import { TribError } from '../../core/errors.ts';
 import { inTurn } from '../../engine/take-turns.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
-import { type TribEvent, unchanged } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import type { Context } from '../../runtime/context.ts';
+import { note, type TribEvent, unchanged, warning } from '../../runtime/events.ts';
 import { isOccupied, pause } from '../../runtime/wait-for-nodes.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
 import { type Cast, type CreateRequest, planCast } from './plan.ts';
@@ -37,33 +37,20 @@ const lookEveryMs = 250;
 const maxShown = 10;
 
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
-export async function* createIfMissing(
-  wanted: Wanted,
-  tools: Tools,
-  options: OperationOptions,
-): AsyncGenerator<TribEvent, void> {
-  const { clock, pool } = tools;
-  const { joinTimeoutMs = defaultJoinTimeoutMs } = options;
-  const startMs = clock.monotonicMs();
-  for (let deadlineMs: number | undefined; ; await pause(tools, lookEveryMs)) {
+export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
+  const { clock, pool, joinTimeoutMs } = context;
+  for (let deadlineMs: number | undefined; ; await pause(context, lookEveryMs)) {
     let obstacles: Obstacles | undefined;
     try {
       const { nodes } = await surveyEach(pool, wanted.addresses);
-      obstacles = yield* inTurn('create', nodes, tools, options, () =>
-        attempt(wanted, tools, options, startMs),
-      );
+      obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
     } catch (error) {
       if (!isOccupied(error)) throw error;
       obstacles = { reasons: [error.message] };
     }
     if (obstacles === undefined) return;
     const [example = ''] = obstacles.reasons;
-    if (deadlineMs === undefined)
-      yield {
-        type: 'note',
-        severity: 'note',
-        message: `Waiting for the cluster: ${example.replace(/\.$/, '')}.`,
-      };
+    if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
     deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
     if (clock.monotonicMs() >= deadlineMs) throw notReady(obstacles, joinTimeoutMs);
     yield { type: 'waiting', missing: obstacles.reasons.length, example };
@@ -73,11 +60,9 @@ export async function* createIfMissing(
 /** Returns undefined after the "finished" event. */
 async function* attempt(
   { addresses, request, castOf }: Wanted,
-  tools: Tools,
-  options: OperationOptions,
-  startMs: number,
+  context: Context,
 ): AsyncGenerator<TribEvent, Obstacles | undefined> {
-  const { pool, clock } = tools;
+  const { pool } = context;
   const apart = await surveyEach(pool, addresses);
   const given = addresses.flatMap(
     (address) =>
@@ -92,13 +77,9 @@ async function* attempt(
     await refuseSuccessors(pool, given);
     yield { type: 'surveyed', topology: apart };
     if (given.some(({ slotCount }) => slotCount > 0))
-      yield {
-        type: 'note',
-        severity: 'note',
-        message: 'Finishing a cluster whose creation was interrupted.',
-      };
+      yield note('Finishing a cluster whose creation was interrupted.');
     // Without promotions every node gets its final role at once, wherever this run is killed.
-    yield* runCreatePlan(planCast(apart, rest, { ...request, mayPromote: false }), apart, tools, options);
+    yield* runCreatePlan(planCast(apart, rest, { ...request, mayPromote: false }), apart, context);
     return undefined;
   }
   const seeds = given.toSorted((a, b) => Math.sign(b.slotCount) - Math.sign(a.slotCount));
@@ -112,10 +93,10 @@ async function* attempt(
     reasons.push(...(await lackingReplicas(pool, cluster)));
   if (reasons.length > 0) return { reasons, cluster };
   yield { type: 'surveyed', topology: cluster };
-  for (const message of remarksOn(cluster, request)) yield { type: 'note', severity: 'warning', message };
+  for (const message of remarksOn(cluster, request)) yield warning(message);
   const masters = mastersOf(cluster).length;
   const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;
-  yield* unchanged('create', `The cluster exists already, with ${shape}.`, clock.monotonicMs() - startMs);
+  yield* unchanged('create', `The cluster exists already, with ${shape}.`, context.elapsedMs());
   return undefined;
 }
 

@@ -10,9 +10,9 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { warning } from '../../runtime/events.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
 import { survey } from '../../survey/survey.ts';
@@ -25,31 +25,30 @@ const lookEveryMs = 100;
 export async function* runCreatePlan(
   plan: CreatePlan,
   topology: Topology,
-  tools: Tools,
-  options: OperationOptions,
+  context: Context,
 ): AsyncGenerator<TribEvent, void> {
-  const unwritable = await tooFewReplicas(tools.pool, plan);
+  const unwritable = await tooFewReplicas(context.pool, plan);
   if (unwritable.length > 0) yield unwritableNote(unwritable, 'will refuse');
-  const finished = yield* runPlan(plan, topology, tools, options);
+  const finished = yield* runPlan(plan, topology, context);
   if (finished.outcome !== 'done') {
     yield finished;
     return;
   }
   // Nodes may announce addresses that trib cannot reach, such as behind NAT, so use the given ones.
   const given = nodesInPlan(plan).map(({ address }) => address);
-  const made = await survey(tools.pool, [plan.seed, ...given]);
+  const made = await survey(context.pool, [plan.seed, ...given]);
   if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
-    yield* untilWritable(made, tools, options);
+    yield* untilWritable(made, context);
   const findings = findProblems(made);
   yield { type: 'checked', topology: made, findings };
-  const unreachable = await unreachableAnnounced(tools, made);
+  const unreachable = await unreachableAnnounced(context, made);
   if (unreachable.length > 0) yield announcedNote(unreachable);
   if (unwritable.length > 0) yield unwritableNote(unwritable, 'refuse');
   yield { ...finished, ok: !hasErrors(findings) };
 }
 
 /** Announced addresses that trib cannot reach, although it reaches the nodes at the given ones. */
-async function unreachableAnnounced({ pool }: Tools, { nodes }: Topology): Promise<string[]> {
+async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Promise<string[]> {
   // Its own directory has no detours.
   const own = new ClientPool({ ...pool.options, connectTimeoutMs: announcedTimeoutMs }, pool.clock);
   const answers = await Promise.all(
@@ -74,19 +73,19 @@ async function unreachableAnnounced({ pool }: Tools, { nodes }: Topology): Promi
 
 function announcedNote(addresses: readonly string[]): TribEvent {
   const message = `Clients on this machine cannot reach the addresses that the nodes announce: ${addresses.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }
 
 /** Waits until masters with min-replicas-to-write have their replicas. Throws a TribError ("timeout"). */
-async function* untilWritable(
-  made: Topology,
-  tools: Tools,
-  { joinTimeoutMs = defaultJoinTimeoutMs }: OperationOptions,
-): AsyncGenerator<TribEvent, void> {
-  for (const deadlineMs = tools.clock.monotonicMs() + joinTimeoutMs; ; await pause(tools, lookEveryMs)) {
-    const [example, ...others] = await lackingReplicas(tools.pool, made);
+async function* untilWritable(made: Topology, context: Context): AsyncGenerator<TribEvent, void> {
+  for (
+    const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
+    ;
+    await pause(context, lookEveryMs)
+  ) {
+    const [example, ...others] = await lackingReplicas(context.pool, made);
     if (example === undefined) return;
-    if (tools.clock.monotonicMs() > deadlineMs)
+    if (context.clock.monotonicMs() > deadlineMs)
       throw new TribError('timeout', `The cluster was created, but ${example}.`, {
         hint: `See: trib check ${seedsOf(made)}`,
       });
@@ -122,5 +121,5 @@ async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<
 
 function unwritableNote(names: readonly string[], verb: string): TribEvent {
   const message = `Masters with fewer replicas than min-replicas-to-write ${verb} every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }

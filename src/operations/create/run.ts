@@ -1,10 +1,12 @@
 /** Creates a cluster from separate nodes. */
+
 import type { Topology } from '../../cluster/topology.ts';
 import { seededRandom } from '../../core/random.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
@@ -28,7 +30,7 @@ export interface CreateOptions
  * not join, and others.
  */
 export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const request = {
       replicas: options.replicas ?? 0,
       waitServing: options.waitServing ?? false,
@@ -37,21 +39,20 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
     };
     const { nodes: addresses, ifNotExists = false } = options;
     if (ifNotExists || options.waitForNodesMs !== undefined) refuseTooFew(addresses.length, request);
-    yield* waitForNodes(addresses, tools, options);
+    yield* waitForNodes(addresses, context);
     if (ifNotExists) {
       // A fixed seed, so that a run continues with the placement of an interrupted one.
       yield* createIfMissing(
         { addresses, request, castOf: (nodes) => castOf(nodes, request, seededRandom(0)) },
-        tools,
-        options,
+        context,
       );
       return;
     }
-    const topology = await surveyEach(tools.pool, addresses);
+    const topology = await surveyEach(context.pool, addresses);
     yield { type: 'surveyed', topology };
-    const promotes = request.serveAtOnce && request.replicas > 0 && (await mayPromote(tools, topology));
-    const plan = planCreate(topology, { ...request, mayPromote: promotes }, tools.random);
-    yield* runCreatePlan(plan, topology, tools, options);
+    const promotes = request.serveAtOnce && request.replicas > 0 && (await mayPromote(context, topology));
+    const plan = planCreate(topology, { ...request, mayPromote: promotes }, context.random);
+    yield* runCreatePlan(plan, topology, context);
   });
 }
 
@@ -66,7 +67,7 @@ const promotionSettings = new Map([
 ]);
 
 /** True if all nodes show that the step activate-masters works on them. It only saves time, so any doubt rules it out. */
-export async function mayPromote({ pool }: Tools, { nodes }: Topology): Promise<boolean> {
+export async function mayPromote({ pool }: Context, { nodes }: Topology): Promise<boolean> {
   const commands = ['cluster|replicate', 'cluster|failover', 'client|pause', 'dbsize', 'multi', 'exec'];
   const answers = nodes.map(async (node) => {
     const [settings, denials] = await Promise.all([

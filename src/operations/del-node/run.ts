@@ -13,10 +13,11 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { inTurn } from '../../engine/take-turns.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type TribEvent, unchanged } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import type { Context } from '../../runtime/context.ts';
+import { type TribEvent, unchanged, warning } from '../../runtime/events.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
@@ -34,23 +35,22 @@ export interface DelNodeOptions extends OperationOptions {
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const { pool, clock } = tools;
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* (context) {
+    const { pool, clock } = context;
     if (options.ifExists !== true) {
       const topology = await whenSettled(() => survey(pool, options.seeds), clock);
       yield { type: 'surveyed', topology };
-      yield* remove(topology, options.request(topology), tools, options);
+      yield* remove(topology, options.request(topology), context);
       return;
     }
     const holders = slotHolders(await survey(pool, options.seeds));
     // The run before this one may remove the seed.
     const seeds = [...options.seeds, ...holders.filter(hasAddress).map(({ address }) => address)];
-    yield* inTurn('del-node', holders, tools, options, async function* () {
+    yield* inTurn('del-node', holders, context, async function* () {
       const topology = await whenSettled(() => survey(pool, seeds), clock);
       yield { type: 'surveyed', topology };
-      const state = yield* removeIfPresent(topology, options.request(topology), tools, options);
-      if (state !== undefined) yield* unchanged('del-node', state, clock.monotonicMs() - startMs);
+      const state = yield* removeIfPresent(topology, options.request(topology), context);
+      if (state !== undefined) yield* unchanged('del-node', state, context.elapsedMs());
     });
   });
 }
@@ -58,30 +58,28 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
 async function* remove(
   surveyed: Topology,
   request: DelNodeRequest,
-  tools: Tools,
-  options: OperationOptions,
+  context: Context,
 ): AsyncGenerator<TribEvent, void> {
-  const named = await nodeNamed(tools.pool, surveyed, request.nodeId);
+  const named = await nodeNamed(context.pool, surveyed, request.nodeId);
   const { id: nodeId } = named;
-  const topology = await withNamedNode(tools.pool, surveyed, named);
+  const topology = await withNamedNode(context.pool, surveyed, named);
   const leaving = nodeById(topology, nodeId) ?? named;
   if (leaving.slotCount === 0 && stateOf(topology, leaving) === 'unreachable-from-here') {
     const message = `${nameOfNode(leaving)} seems to run, but trib cannot reach it, so it will not be reset. Afterwards, run CLUSTER RESET SOFT on it from a host that does.`;
-    yield { type: 'note', severity: 'warning', message };
+    yield warning(message);
   }
-  const room = request.drain ? await measureRoom(tools.pool, topology, nodeId) : undefined;
-  yield yield* runPlan(planDelNode(topology, { ...request, nodeId }, room), topology, tools, options);
+  const room = request.drain ? await measureRoom(context.pool, topology, nodeId) : undefined;
+  yield yield* runPlan(planDelNode(topology, { ...request, nodeId }, room), topology, context);
 }
 
 /** Returns a sentence if there is nothing to do. */
 async function* removeIfPresent(
   topology: Topology,
   request: DelNodeRequest,
-  tools: Tools,
-  options: OperationOptions,
+  context: Context,
 ): AsyncGenerator<TribEvent, string | undefined> {
   const word = request.nodeId.trim();
-  const isFound = (await nodesNamed(tools.pool, topology, word)).length > 0;
+  const isFound = (await nodesNamed(context.pool, topology, word)).length > 0;
   if (topology.nodes.length === 1 && slotHolders(topology).length === 0) {
     const state = `${formatAddress(topology.seed)} is not part of a cluster.`;
     if (isFound) return state;
@@ -90,13 +88,13 @@ async function* removeIfPresent(
     });
   }
   if (isFound) {
-    yield* remove(topology, request, tools, options);
+    yield* remove(topology, request, context);
     return undefined;
   }
-  const forgotten = await findForgotten(tools.pool, topology, word);
+  const forgotten = await findForgotten(context.pool, topology, word);
   if (forgotten === undefined) return `No node of the cluster matches "${word}".`;
   // Slots that it still claims are not its to give.
   const rest = { ...request, nodeId: forgotten.id, drain: false };
-  yield* remove(withViews(topology, [...viewsOf(topology), forgotten]), rest, tools, options);
+  yield* remove(withViews(topology, [...viewsOf(topology), forgotten]), rest, context);
   return undefined;
 }

@@ -2,8 +2,9 @@
 
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { note } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
@@ -17,20 +18,20 @@ export interface DrainOptions extends SeededOptions {
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const topology = await whenSettled(
-      () => survey(tools.pool, options.seeds, { settings: true }),
-      tools.clock,
+      () => survey(context.pool, options.seeds, { settings: true }),
+      context.clock,
     );
     yield { type: 'surveyed', topology };
     const asked = options.request(topology);
-    const request = { ...asked, nodeId: (await masterNamed(tools.pool, topology, asked.nodeId)).id };
-    const plan = planDrain(topology, request, await measureRoom(tools.pool, topology, request.nodeId));
-    const finished = yield* runPlan(plan, topology, tools, options);
+    const request = { ...asked, nodeId: (await masterNamed(context.pool, topology, asked.nodeId)).id };
+    const plan = planDrain(topology, request, await measureRoom(context.pool, topology, request.nodeId));
+    const finished = yield* runPlan(plan, topology, context);
     if (finished.outcome === 'done') {
-      const now = await surveyNow(topology, tools);
+      const now = await surveyNow(topology, context);
       for (const message of whatFollows(topology, now, request.nodeId)) {
-        yield { type: 'note', severity: 'note', message };
+        yield note(message);
       }
     }
     yield finished;

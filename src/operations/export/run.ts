@@ -1,8 +1,9 @@
 /** Reads the layout of a cluster. Changes nothing. */
+
 import { describeState } from '../../cluster/node-state.ts';
 import { type ClusterNode, hasAddress, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { withTools } from '../../engine/with-tools.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { survey } from '../../survey/survey.ts';
@@ -12,13 +13,12 @@ export type ExportOptions = SeededOptions;
 
 /** Yields "exported". Ends with a "finished" event; `ok` unless `diff` would report a node. Throws a TribError. */
 export function exportLayout(options: ExportOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool, clock }) {
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* ({ pool, clock, elapsedMs }) {
     const topology = await whenSettled(() => survey(pool, options.seeds), clock, 0);
     yield { type: 'exported', layout: layoutOf(topology) };
     const warnings = topology.nodes.flatMap((node) => warningAbout(node, topology) ?? []);
-    for (const message of warnings) yield { type: 'note', severity: 'warning', message };
-    yield finishedWithoutMoves('export', warnings.length === 0, clock.monotonicMs() - startMs);
+    for (const message of warnings) yield warning(message);
+    yield finishedWithoutMoves('export', warnings.length === 0, elapsedMs());
   });
 }
 

@@ -4,8 +4,9 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { defaultMoveOptions, type NodeRef, PLAN_VERSION, type Plan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, parseAddress } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { contendersAmong, endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed, findReplica } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -26,19 +27,18 @@ export interface GroupFailover {
 export async function* failoverGroup(
   { replica: word, master: name, force }: GroupFailover,
   seeds: readonly Address[],
-  tools: Tools,
-  options: OperationOptions,
+  context: Context,
 ): AsyncGenerator<TribEvent, void> {
-  const group = await surveyGroup(tools.pool, seeds);
+  const group = await surveyGroup(context.pool, seeds);
   yield { type: 'group-surveyed', group };
   const watched = findMasterNamed(group, name);
-  const chosen = word === undefined ? undefined : await replicaNamed(tools, watched, word);
+  const chosen = word === undefined ? undefined : await replicaNamed(context, watched, word);
   const candidates = candidatesFor(group, watched, chosen, force);
   const contenders = contendersAmong(candidates, chosen);
   const { master } = watched;
   if (!force) refuseHandover(group, watched, contenders);
-  const risk = force ? judgeAge(group, watched, contenders, options.allowDataLoss === true) : undefined;
-  if (risk !== undefined) yield { type: 'note', severity: 'warning', message: risk };
+  const risk = force ? judgeAge(group, watched, contenders, context.allowDataLoss === true) : undefined;
+  if (risk !== undefined) yield warning(risk);
   const step: SentinelFailover = {
     kind: 'sentinel-failover',
     sentinels: seeds.map(({ host, port }) => ({ host, port })),
@@ -67,15 +67,10 @@ export async function* failoverGroup(
     steps: [step],
   };
   // Run IDs end with their processes, and the Sentinels finish a failover themselves: there is nothing to resume.
-  const { savePlan: _, ...unsaved } = options;
-  const finished = yield* runPlan(plan, { seed, nodes: [] }, tools, unsaved);
+  const finished = yield* runPlan(plan, { seed, nodes: [] }, { ...context, savePlan: undefined });
   if (finished.outcome === 'planned') {
     const which = `${contenders.length > 1 ? 'one of ' : ''}${namesOf(contenders)}`;
-    yield {
-      type: 'note',
-      severity: 'note',
-      message: `The Sentinels would promote ${which} in place of ${nameOf(master)}.`,
-    };
+    yield note(`The Sentinels would promote ${which} in place of ${nameOf(master)}.`);
   }
   yield finished;
 }
@@ -84,7 +79,7 @@ function refOf({ id, address }: Server): NodeRef {
   return { id, address, busPort: 0 };
 }
 
-async function replicaNamed({ pool }: Tools, watched: WatchedMaster, word: string): Promise<Server> {
+async function replicaNamed({ pool }: Context, watched: WatchedMaster, word: string): Promise<Server> {
   const [server, ...others] = await atAddress(
     pool,
     [watched.master, ...watched.replicas],

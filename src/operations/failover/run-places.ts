@@ -1,10 +1,12 @@
 /** Finds the nodes of the host or zone that an operator names, and plans the failovers for a placement. */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
 import { type ClusterNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { note } from '../../runtime/events.ts';
 import { onHost } from '../../survey/named-node.ts';
 import { type PlacementRequest, planAwayFrom, planSpread } from './plan-places.ts';
 
@@ -14,7 +16,6 @@ export async function* planPlacement(
   request: PlacementRequest,
   pool: ClientPool,
 ): AsyncGenerator<TribEvent, Plan> {
-  const note = (message: string): TribEvent => ({ type: 'note', severity: 'note', message });
   if (!('awayFrom' in request)) {
     const plan = planSpread(topology);
     if (plan.steps.length === 0)

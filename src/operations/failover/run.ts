@@ -2,8 +2,8 @@
 
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { finishedWithoutMoves, note, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
@@ -24,33 +24,29 @@ export interface FailoverOptions extends SeededOptions {
  * later.
  */
 export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     // A master that is loading may be the one to replace.
     const topology = await unlessSentinel(
-      whenSettled(() => survey(tools.pool, options.seeds), tools.clock, 0),
+      whenSettled(() => survey(context.pool, options.seeds), context.clock, 0),
     );
     if (topology === undefined) {
-      yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, tools, options);
+      yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, context);
       return;
     }
     yield { type: 'surveyed', topology };
     const asked = options.request(topology);
     if (!('replicaId' in asked)) {
-      yield yield* runPlan(yield* planPlacement(topology, asked, tools.pool), topology, tools, options);
+      yield yield* runPlan(yield* planPlacement(topology, asked, context.pool), topology, context);
       return;
     }
-    const replica = await nodeNamed(tools.pool, topology, asked.replicaId);
+    const replica = await nodeNamed(context.pool, topology, asked.replicaId);
     const request = { ...asked, replicaId: replica.id };
     if (wasElectedMeanwhile(topology, request)) {
-      yield {
-        type: 'note',
-        severity: 'note',
-        message: `${nameOfId(topology, request.replicaId)} has been promoted already.`,
-      };
+      yield note(`${nameOfId(topology, request.replicaId)} has been promoted already.`);
       yield finishedWithoutMoves('failover', true, 0);
       return;
     }
-    const present = await withNamedNode(tools.pool, topology, replica);
-    yield yield* runPlan(planFailover(present, request), present, tools, options);
+    const present = await withNamedNode(context.pool, topology, replica);
+    yield yield* runPlan(planFailover(present, request), present, context);
   });
 }

@@ -1,4 +1,5 @@
 /** Warns of masters that refuse writes. A repair of slots does not change that, and must not look as if all were well. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isUp } from '../../cluster/node-state.ts';
@@ -7,6 +8,7 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { warning } from '../../runtime/events.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
 export async function refusalNotes(pool: ClientPool, topology: Topology): Promise<TribEvent[]> {
@@ -15,11 +17,7 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
     const client = pool.at(master);
     const [info, settings] = await Promise.all([client.call(['INFO']), askSettings(client, writeSettings)]);
     return writeRefusalsOf(parseInfo(String(info)), settings ?? new Map(), master.address, seeds).map(
-      ({ reason }) => ({
-        type: 'note',
-        severity: 'warning',
-        message: `${nameOfNode(master)} refuses writes: ${reason}. See trib check ${seeds}`,
-      }),
+      ({ reason }) => warning(`${nameOfNode(master)} refuses writes: ${reason}. See trib check ${seeds}`),
     );
   };
   const notes = slotHolders(topology)

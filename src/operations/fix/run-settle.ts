@@ -6,10 +6,10 @@ import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Access, Interrupted, poll } from '../../runtime/context.ts';
+import { type Context, Interrupted, poll } from '../../runtime/context.ts';
 
 /** Throws a TribError ("timeout"). */
-export async function untilRecovered(look: () => Promise<Topology>, context: Access): Promise<void> {
+export async function untilRecovered(look: () => Promise<Topology>, context: Context): Promise<void> {
   try {
     await poll(
       context,

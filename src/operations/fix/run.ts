@@ -14,18 +14,19 @@ import { reportSlots } from '../../cluster/slot-report.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { channel } from '../../runtime/channel.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
+import { note, warning } from '../../runtime/events.ts';
 import {
   type ExternalMigrations,
   findExternalMigrations,
   noMoves,
 } from '../../runtime/jobs/moves-by-others.ts';
-import { accessOf, type OperationOptions, type SeededOptions, type Tools } from '../../runtime/options.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
@@ -59,7 +60,7 @@ const maxRounds = 100;
  * change if masters with slots do not answer, and others.
  */
 export function fix(options: FixOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, (tools) => new Repair(tools, options).run());
+  return withContext(options, (context) => new Repair(context).run());
 }
 
 interface Look {
@@ -70,20 +71,16 @@ interface Look {
 }
 
 class Repair {
-  readonly #tools: Tools;
-  readonly #options: FixOptions;
+  readonly #context: Context & FixOptions;
   /** Slots with differing keys, which stay unchanged. */
   readonly #left = new SlotSet();
   /** The cluster as it was when the first plan was made. */
   #approved: Topology | undefined;
-  readonly #startMs: number;
   #slots = 0;
   #keys = 0;
 
-  constructor(tools: Tools, options: FixOptions) {
-    this.#tools = tools;
-    this.#options = options;
-    this.#startMs = tools.clock.monotonicMs();
+  constructor(context: Context & FixOptions) {
+    this.#context = context;
   }
 
   async *run(): AsyncGenerator<TribEvent, void> {
@@ -106,19 +103,16 @@ class Repair {
         yield { ...finished, ...this.#sums(), ok: finished.ok };
         return;
       }
-      if (isRecovering(look.topology)) {
-        const context = accessOf(this.#tools, this.#options);
-        yield* channel((emit) => untilRecovered(() => this.#survey(), { ...context, emit }));
-      }
+      if (isRecovering(look.topology)) await untilRecovered(() => this.#survey(), this.#context);
     }
   }
 
   #request({ moving }: Look): FixRequest {
     return {
-      searchOwners: this.#options.searchOwners ?? false,
-      withUnreachable: this.#options.withUnreachable ?? false,
-      rollBack: this.#options.rollBack ?? false,
-      options: this.#options.moveOptions ?? defaultMoveOptions,
+      searchOwners: this.#context.searchOwners ?? false,
+      withUnreachable: this.#context.withUnreachable ?? false,
+      rollBack: this.#context.rollBack ?? false,
+      options: this.#context.moveOptions ?? defaultMoveOptions,
       wereOpen: new SlotSet(this.#approved?.nodes.flatMap(openSlotsOf)),
       leave: new SlotSet([...this.#left, ...moving.slots]),
     };
@@ -127,19 +121,19 @@ class Repair {
   /** Asks the nodes of the first round too, which the others may have forgotten since. */
   #survey(): Promise<Topology> {
     const known = this.#approved?.nodes.filter(isUp).map(({ address }) => address) ?? [];
-    return survey(this.#tools.pool, [...this.#options.seeds, ...known], { migrations: true });
+    return survey(this.#context.pool, [...this.#context.seeds, ...known], { migrations: true });
   }
 
   async #look(): Promise<Look> {
     const look = (): Promise<Topology> => this.#survey();
     const { topology, moving } =
-      this.#options.includeMoving === true
+      this.#context.includeMoving === true
         ? { topology: await look(), moving: noMoves }
-        : await findExternalMigrations(this.#tools, look);
+        : await findExternalMigrations(this.#context, look);
     if (isRecovering(topology))
       return { topology, findings: findProblems(topology), facts: { keys: new Map() }, moving };
-    const counted = await askSlotFacts(this.#tools.pool, topology, true);
-    const unreadable = await askUnreadable(this.#tools.pool, topology, counted);
+    const counted = await askSlotFacts(this.#context.pool, topology, true);
+    const unreadable = await askUnreadable(this.#context.pool, topology, counted);
     return { topology, findings: findProblems(topology), facts: { ...counted, unreadable }, moving };
   }
 
@@ -152,9 +146,10 @@ class Repair {
     { topology }: Look,
     first: boolean,
   ): AsyncGenerator<TribEvent, Finished | undefined> {
-    const { approve, savePlan, allowDataLoss, ...rest } = this.#options;
-    const options: OperationOptions = first ? this.#options : rest;
-    const events = runPlan(plan, topology, this.#tools, options);
+    const context = first
+      ? this.#context
+      : { ...this.#context, approve: undefined, savePlan: undefined, allowDataLoss: undefined };
+    const events = runPlan(plan, topology, context);
     let began = false;
     try {
       for (;;) {
@@ -180,11 +175,11 @@ class Repair {
 
   /** Reports what is left after the last round. */
   async *#end({ topology, findings, facts, moving }: Look, plan: Plan): AsyncGenerator<TribEvent, void> {
-    const judged = this.#options.judge?.(findings, topology) ?? findings;
+    const judged = this.#context.judge?.(findings, topology) ?? findings;
     const healthy = !hasErrors(
       judged.filter((finding) => !this.#isAccepted(finding) && !isOfMoves(finding, moving.slots)),
     );
-    const searched = this.#options.searchOwners ?? false;
+    const searched = this.#context.searchOwners ?? false;
     const doubtful = slotsInDoubt(topology);
     const strays = slotsWithStrays(topology, facts);
     if (searched) {
@@ -195,7 +190,7 @@ class Repair {
     if (unsearched.length > 0 && !searched) yield strayNote(unsearched);
     if (this.#left.size > 0) yield leftNote(this.#left);
     for (const reason of moving.reasons) yield movingNote(reason);
-    yield* await refusalNotes(this.#tools.pool, topology);
+    yield* await refusalNotes(this.#context.pool, topology);
     const ok = healthy && this.#left.size === 0 && plan.steps.length === 0;
     yield { type: 'finished', operation: 'fix', outcome: 'done', ok, ...this.#sums() };
   }
@@ -203,7 +198,7 @@ class Repair {
   /** With `withUnreachable`, unreachable nodes do not count as a failure. */
   #isAccepted({ kind, causedBy }: Finding): boolean {
     return (
-      this.#options.withUnreachable === true &&
+      this.#context.withUnreachable === true &&
       (kind === 'unreachable' ||
         kind === 'failing' ||
         (kind === 'unknown-node' && causedBy === 'unreachable'))
@@ -211,8 +206,7 @@ class Repair {
   }
 
   #sums(): Pick<Finished, 'slots' | 'keys' | 'tookMs'> {
-    const tookMs = Math.round(this.#tools.clock.monotonicMs() - this.#startMs);
-    return { slots: this.#slots, keys: this.#keys, tookMs };
+    return { slots: this.#slots, keys: this.#keys, tookMs: Math.round(this.#context.elapsedMs()) };
   }
 }
 
@@ -230,7 +224,7 @@ function lossNotes(topology: Topology): TribEvent[] {
   return planRecovery(topology).outages.flatMap(({ decision, slots }): TribEvent[] => {
     if (decision.action !== 'give-up') return [];
     const message = `No node that answers has the data of ${nameOfNode(decision.master)}. This repair gives up the keys of slots ${formatRanges(slots.ranges(), ',')}.`;
-    return [{ type: 'note', severity: 'warning', message }];
+    return [warning(message)];
   });
 }
 
@@ -257,7 +251,7 @@ function isOfMoves({ kind, slots }: Finding, moving: SlotSet): boolean {
 
 function movingNote(reason: string): TribEvent {
   const message = `${reason} They were skipped. To repair them anyway, add --fix-moving-slots.`;
-  return { type: 'note', severity: 'note', message };
+  return note(message);
 }
 
 /** Describes the slots that the plan repairs. */
@@ -279,10 +273,10 @@ function fixingEvent(topology: Topology, plan: Plan): TribEvent {
 
 function strayNote(slots: readonly number[]): TribEvent {
   const message = `Keys of slots ${formatRanges(rangesOf(slots), ',')} are on masters that do not own them. To move them to the owners, add --search-multiple-owners.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }
 
 function leftNote(slots: SlotSet): TribEvent {
   const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run trib fix --replace to keep the values of the node that serves the slot.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }

@@ -6,11 +6,12 @@ import { findProblems } from '../../cluster/health.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { normalSelection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { note, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
@@ -36,13 +37,13 @@ export interface ImportOptions extends SeededOptions {
  * exist in the cluster with other values.
  */
 export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const { fromDb } = options;
     normalSelection({ fromDb });
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = yield* surveySettled(tools, options.seeds);
+    const topology = yield* surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const sources = poolOfSource(tools.pool, options);
+    const sources = poolOfSource(context.pool, options);
     let source: Peer;
     const databases: DatabaseKeys[] = [];
     const others: DatabaseKeys[] = [];
@@ -51,21 +52,21 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
       source = behind.server;
       if (behind.name !== undefined) {
         const message = `The keys come from ${formatAddress(source.address)}, the master of ${behind.name}.`;
-        yield { type: 'note', severity: 'note', message };
+        yield note(message);
       }
       const found = await inspectSource(sources, source);
       await refuseReplica(sources, source);
       if (fromDb === undefined) {
-        const lacking = await databasesLackedBy(topology, tools.pool, found);
+        const lacking = await databasesLackedBy(topology, context.pool, found);
         for (const entry of found) (lacking.has(entry.database) ? others : databases).push(entry);
       } else databases.push(...found.filter(({ database }) => database === fromDb));
       const empty = emptyDatabase(fromDb, found, 'the source');
       if (fromDb !== undefined && empty !== undefined) {
         if ((await lackingDatabases(sources.at(source), [fromDb])).length > 0)
           throw noSuchDatabase(formatAddress(source.address), fromDb);
-        yield { type: 'note', severity: 'warning', message: empty };
+        yield warning(empty);
       }
-      await refuseNewerSource(sources.at(source), databases, topology, tools.pool);
+      await refuseNewerSource(sources.at(source), databases, topology, context.pool);
     } finally {
       sources.close();
     }
@@ -85,7 +86,7 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
       copy: options.copy ?? false,
       options: options.moveOptions ?? defaultMoveOptions,
     });
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
   });
 }
 

@@ -1,6 +1,6 @@
 /** Finds keys in a cluster. Changes nothing. */
 
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { locateKey } from '../../survey/key-location.ts';
@@ -21,8 +21,7 @@ const keysAtOnce = 100;
  */
 export function locate(options: LocateOptions): AsyncGenerator<TribEvent, void> {
   const { seeds, keys, database = 0 } = options;
-  return withTools(options, async function* ({ pool, clock }) {
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* ({ pool, elapsedMs }) {
     const topology = await survey(pool, seeds, { migrations: true });
     const surveyed = { topology, router: routerOf(topology), pool };
     let ok = true;
@@ -35,6 +34,6 @@ export function locate(options: LocateOptions): AsyncGenerator<TribEvent, void> 
         yield { type: 'key-located', location };
       }
     }
-    yield finishedWithoutMoves('locate', ok, clock.monotonicMs() - startMs);
+    yield finishedWithoutMoves('locate', ok, elapsedMs());
   });
 }

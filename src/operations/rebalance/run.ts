@@ -4,12 +4,14 @@ import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { type BalanceUnit, isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { note, warning } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
@@ -29,42 +31,42 @@ const maxSlotsNamed = 5;
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     // Include a master that was added a moment ago.
-    const topology = yield* surveySettled(tools, options.seeds, options.joinTimeoutMs);
+    const topology = yield* surveySettled(context, options.seeds, options.joinTimeoutMs);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const asked = await withIds(await options.request(topology), topology, tools);
+    const asked = await withIds(await options.request(topology), topology, context);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));
     // A script may give a weight to a node that has become a replica. Like redis-cli, continue.
     for (const node of idle) {
       const message = `${nameOfNode(node)} is a replica, so its weight is ignored.`;
-      yield { type: 'note', severity: 'warning', message };
+      yield warning(message);
     }
     const weights = new Map([...asked.weights].filter(([id]) => idle.every((node) => node.id !== id)));
     const request = { ...asked, weights };
     const { measureMs = defaultMeasureMs } = options;
     if (isLoadUnit(request.by)) {
       const message = `Measuring the load of every slot for ${measureMs / 1000} s.`;
-      yield { type: 'note', severity: 'note', message };
+      yield note(message);
     }
-    const loads = await loadsFor(request.by, topology, tools, measureMs);
+    const loads = await loadsFor(request.by, topology, context, measureMs);
     // Weights from the operator may already stand for the sizes of the masters.
     const byLimits = request.by === 'memory' && [...weights.values()].every((weight) => weight === 0);
     const plan = planRebalance(
       topology,
       request,
       loads,
-      byLimits ? await askMemory(tools.pool, topology) : undefined,
+      byLimits ? await askMemory(context.pool, topology) : undefined,
     );
     if (loads !== undefined && isLoadUnit(request.by)) yield* loadNotes(plan, loads);
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
   });
 }
 
 async function withIds(
   request: RebalanceRequest,
   topology: Topology,
-  { pool }: Tools,
+  { pool }: Context,
 ): Promise<RebalanceRequest> {
   const weights = new Map<string, number>();
   for (const [name, weight] of request.weights) {
@@ -79,7 +81,7 @@ async function withIds(
 async function loadsFor(
   by: BalanceUnit,
   topology: Topology,
-  { pool, clock }: Tools,
+  { pool, clock }: Context,
   measureMs: number,
 ): Promise<SlotLoads | undefined> {
   if (by === 'slots') return undefined;
@@ -93,10 +95,10 @@ function* loadNotes({ shares }: RebalancePlan, loads: SlotLoads): Iterable<TribE
   if (shares.every(({ before }) => before === 0)) {
     const message =
       'No slot had any load during the measurement. Try again under traffic, or measure longer.';
-    yield { type: 'note', severity: 'warning', message };
+    yield warning(message);
   }
   for (const { slot, percent } of slotsAboveShare(shares, loads).slice(0, maxSlotsNamed)) {
     const message = `Slot ${slot} alone has ${Math.round(percent)}% of the load, more than a master's share. A slot cannot be split, so spread its keys over other slots.`;
-    yield { type: 'note', severity: 'warning', message };
+    yield warning(message);
   }
 }

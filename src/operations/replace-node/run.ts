@@ -2,7 +2,7 @@
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
@@ -23,12 +23,12 @@ export interface ReplaceNodeOptions extends SeededOptions {
  * later.
  */
 export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
+  return withContext(options, async function* (context) {
+    const topology = await whenSettled(() => survey(context.pool, options.seeds), context.clock);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const { id: oldId } = await nodeNamed(tools.pool, topology, options.oldId(topology));
-    const newcomer = await surveyNewcomer(tools.pool, options.newNode);
+    const { id: oldId } = await nodeNamed(context.pool, topology, options.oldId(topology));
+    const newcomer = await surveyNewcomer(context.pool, options.newNode);
     const plan = planReplaceNode(topology, newcomer, oldId);
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
   });
 }

@@ -3,7 +3,7 @@
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { whenSettled } from '../../survey/at-rest.ts';
@@ -24,10 +24,10 @@ export interface ReshardOptions extends SeededOptions {
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const topology = await whenSettled(() => survey(tools.pool, options.seeds), tools.clock);
+  return withContext(options, async function* (context) {
+    const topology = await whenSettled(() => survey(context.pool, options.seeds), context.clock);
     yield { type: 'checked', topology, findings: findProblems(topology) };
-    const idOf: MasterIdOf = async (word) => (await masterNamed(tools.pool, topology, word)).id;
+    const idOf: MasterIdOf = async (word) => (await masterNamed(context.pool, topology, word)).id;
     const asked = await options.request(topology, idOf);
     const targetId = await idOf(asked.targetId);
     const plan =
@@ -38,6 +38,6 @@ export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void
             targetId,
             sourceIds: asked.sourceIds === 'all' ? 'all' : await Promise.all(asked.sourceIds.map(idOf)),
           });
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
   });
 }

@@ -1,11 +1,14 @@
 /** Restarts all nodes of a cluster, one at a time. */
+
 import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/restart-risks.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { warning } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { survey } from '../../survey/survey.ts';
 import { planRestart } from './plan.ts';
 
@@ -23,23 +26,22 @@ const pauseMs = 200;
  * any change, "failed", "timeout" and others later.
  */
 export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const topology = yield* surveySteady(tools, options);
+  return withContext(options, async function* (context) {
+    const topology = yield* surveySteady(context, options);
     yield { type: 'surveyed', topology };
     const plan = planRestart(topology, options);
     const risks = inOrder(topology).flatMap((node) => [
       downtimeOf(topology, node),
       dataLossOf(topology, node),
     ]);
-    for (const message of new Set(risks))
-      if (message !== undefined) yield { type: 'note', severity: 'warning', message };
-    yield yield* runPlan(plan, topology, tools, options);
+    for (const message of new Set(risks)) if (message !== undefined) yield warning(message);
+    yield yield* runPlan(plan, topology, context);
   });
 }
 
 /** On timeout, returns the cluster as it is; the planner reports its problems. */
 async function* surveySteady(
-  { pool, clock }: Tools,
+  { pool, clock }: Context,
   { seeds, joinTimeoutMs = settleMs }: RestartOptions,
 ): AsyncGenerator<TribEvent, Topology> {
   for (const startMs = clock.monotonicMs(); ; await delay(clock, pauseMs)) {

@@ -7,12 +7,13 @@ import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
-import { channel } from '../../runtime/channel.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions, Tools } from '../../runtime/options.ts';
+import { warning } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
@@ -40,27 +41,27 @@ const progressEveryMs = 100;
  * "unsafe" before any change, or at the end if keys exist with other values.
  */
 export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const { partial = false } = options;
     const choice = new Choice(options);
     const listing = await listFiles(options.dir, partial);
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = yield* surveySettled(tools, options.seeds);
+    const topology = yield* surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     // planRestore refuses a cluster with an unreachable master.
     const masters = slotHolders(topology).filter(({ view }) => view !== undefined);
     const clocks = await clocksOf(
-      masters.map((master) => tools.pool.at(master)),
-      tools.clock,
+      masters.map((master) => context.pool.at(master)),
+      context.clock,
     );
-    for (const message of clockWarnings(clocks, 'the cluster'))
-      yield { type: 'note', severity: 'warning', message };
-    const holdable = masters.length === 0 ? undefined : await Holdable.in(masters, tools.pool, tools.clock);
+    for (const message of clockWarnings(clocks, 'the cluster')) yield warning(message);
+    const holdable =
+      masters.length === 0 ? undefined : await Holdable.in(masters, context.pool, context.clock);
     const check = (key: RdbKey, file: string): Promise<void> | undefined => {
       const chosen = choice.take(key, file);
       return chosen && holdable?.check(chosen);
     };
-    const files = yield* verify(listing, partial, check, tools);
+    const files = await verify(listing, partial, check, context);
     choice.refuseEmpty();
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
@@ -72,7 +73,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
       ...((hasPatterns || selection.fromDb !== undefined) && { chosen: { selection, keys: choice.keys } }),
       functions: options.functions ?? true,
     });
-    yield yield* runPlan(plan, topology, tools, options);
+    yield yield* runPlan(plan, topology, context);
   });
 }
 
@@ -80,24 +81,22 @@ function verify(
   listing: Listing,
   partial: boolean,
   check: (key: RdbKey, file: string) => Promise<void> | undefined,
-  { clock }: Tools,
-): AsyncGenerator<TribEvent, FoundFile[]> {
+  { clock, emit }: Context,
+): Promise<FoundFile[]> {
   let reportedMs = 0;
-  return channel<TribEvent, FoundFile[]>((emit) =>
-    verifyFiles(listing, {
-      partial,
-      check,
-      warn: (message) => emit({ type: 'note', severity: 'warning', message }),
-      onBytes: (file, bytes) => {
-        const nowMs = clock.monotonicMs();
-        if (nowMs - reportedMs < progressEveryMs) return;
-        reportedMs = nowMs;
-        emit({ type: 'progress', of: file, unit: 'bytes', done: Math.floor(bytes), total: null });
-      },
-      onFile: ({ file, bytes, sha256, keys, otherKeys, strayKeys, functions }) => {
-        const counts = { keys, otherKeys, functions: functions.length, ...(strayKeys > 0 && { strayKeys }) };
-        emit({ type: 'file-verified', file, bytes, sha256, ...counts });
-      },
-    }),
-  );
+  return verifyFiles(listing, {
+    partial,
+    check,
+    warn: (message) => emit(warning(message)),
+    onBytes: (file, bytes) => {
+      const nowMs = clock.monotonicMs();
+      if (nowMs - reportedMs < progressEveryMs) return;
+      reportedMs = nowMs;
+      emit({ type: 'progress', of: file, unit: 'bytes', done: Math.floor(bytes), total: null });
+    },
+    onFile: ({ file, bytes, sha256, keys, otherKeys, strayKeys, functions }) => {
+      const counts = { keys, otherKeys, functions: functions.length, ...(strayKeys > 0 && { strayKeys }) };
+      emit({ type: 'file-verified', file, bytes, sha256, ...counts });
+    },
+  });
 }

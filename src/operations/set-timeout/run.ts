@@ -1,9 +1,10 @@
 /** Sets the node timeout of all nodes. */
 
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { notSaved } from '../../steps/set-node-timeout.ts';
 import { survey } from '../../survey/survey.ts';
@@ -15,12 +16,12 @@ export interface SetTimeoutOptions extends SeededOptions {
 
 /** Ends with a "finished" event; `ok` if every node has the new timeout. Throws a TribError ("usage"), and others. */
 export function setTimeoutOfNodes(options: SetTimeoutOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const topology = await survey(tools.pool, options.seeds);
+  return withContext(options, async function* (context) {
+    const topology = await survey(context.pool, options.seeds);
     yield { type: 'surveyed', topology };
     const plan = planSetTimeout(topology, options.timeoutMs);
     const unsaved: string[] = [];
-    const running = runPlan(plan, topology, tools, options);
+    const running = runPlan(plan, topology, context);
     for (;;) {
       const { value, done } = await running.next();
       if (done === true) {
@@ -40,5 +41,5 @@ function noteOf(names: readonly string[]): TribEvent {
     names.length === 1
       ? `${who} has no configuration file, so it loses the new timeout at the next restart.`
       : `${who} have no configuration file, so they lose the new timeout at the next restart.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }

@@ -10,6 +10,7 @@ import type { Session } from '../../cli/session.ts';
 import { type GivenSource, type SyncFlags, scopeOf, sourceOf } from '../../cli/sync-flags.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
+import { warning } from '../../runtime/events.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';
 
@@ -53,7 +54,7 @@ export async function runSync(
     if (request.stateDir === undefined) {
       const message =
         'Without HOME or --state-dir the progress is not saved, so another run will need --replace-target and a full copy.';
-      yield { type: 'note', severity: 'warning', message };
+      yield warning(message);
     }
     for await (const event of sync({ ...options, ...request })) {
       if (event.type !== 'synced' || event.cutover === null) yield event;

@@ -1,20 +1,17 @@
 /** Tells before the approval whether a sync may write to its target, and what it would destroy there. */
+
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import type { Access } from '../../runtime/context.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
+import type { Context } from '../../runtime/context.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { type Admission, admit, continuing } from '../../steps/sync-keys/admit.ts';
 import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { inspect } from '../../steps/sync-keys/inspect.ts';
 
 /** Throws a TribError ("unsafe"). */
-export async function admitPlanned(
-  step: SyncKeys,
-  ends: Ends,
-  { dryRun, approve, allowDataLoss }: OperationOptions,
-  access: Access,
-): Promise<Admission> {
-  const warn = (message: string): void => access.emit({ type: 'note', severity: 'warning', message });
+export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
+  const { dryRun, approve, allowDataLoss } = context;
+  const warn = (message: string): void => context.emit(warning(message));
   const checkpoint = new Checkpoint(step, ends);
   for (const file of checkpoint.unreadable)
     warn(`Cannot read ${file}, which may record a cutover. It is ignored.`);
@@ -26,8 +23,7 @@ export async function admitPlanned(
   const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
   const inspection = { request: { ...step, allowDataLoss }, ends, checkpoint, admission };
   const isContinued =
-    start === 'doubtful' && isNeeded ? await inspect(inspection, access) : start === 'continued';
-  if (dryRun && isContinued && step.readsStream)
-    access.emit({ type: 'note', severity: 'note', message: continuing });
+    start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
+  if (dryRun && isContinued && step.readsStream) context.emit(note(continuing));
   return admission;
 }

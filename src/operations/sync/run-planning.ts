@@ -6,7 +6,8 @@ import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
@@ -41,21 +42,21 @@ export async function planSync(
   options: SyncOptions,
   masters: SyncKeys['masters'],
   ends: Ends,
-  access: Access,
+  context: Context,
 ): Promise<SyncKeys> {
-  const warn = (message: string): void => access.emit({ type: 'note', severity: 'warning', message });
+  const warn = (message: string): void => context.emit(warning(message));
   const empty = emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source');
   if (empty !== undefined) warn(empty);
   const step = await planStep(options, masters, ends);
-  const { start, saved } = await admitPlanned(step, ends, options, access);
+  const { start, saved } = await admitPlanned(step, ends, context);
   if (start === 'complete') return step;
   for await (const message of warningsOf(step, ends)) warn(message);
   if (step.until === 'cutover') {
     const node = step.source[0] as Address;
-    for (const message of await planCutover(ends, (read) => patiently(access, node, read))) warn(message);
+    for (const message of await planCutover(ends, (read) => patiently(context, node, read))) warn(message);
   }
-  if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', access.emit);
-  if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, access);
+  if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
+  if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
   return step;
 }
 

@@ -6,13 +6,11 @@ import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
-import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
-import { channel } from '../../runtime/channel.ts';
-import { type Finished, finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { accessOf, type OperationOptions } from '../../runtime/options.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { releaseCutovers } from '../../steps/sync-keys/checkpoint.ts';
 import { type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
@@ -29,17 +27,13 @@ export type ReleaseOptions = OperationOptions & SourceAddress & Pick<SyncOptions
  * if the source denies what is needed.
  */
 export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const topology = yield* surveySettled(tools, options.seeds);
+  return withContext(options, async function* (context) {
+    const topology = yield* surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     refuseUnwritable(topology, 'syncing');
     const masters = slotHolders(topology).map(refTo);
     const request = { ...options, target: masters.map(({ address }) => address), scope: new Scope(options) };
-    const step = yield* channel<TribEvent, SyncKeys>((emit) =>
-      withEnds(request, { ...accessOf(tools, options), emit }, (ends) =>
-        planSync(options, masters, ends, { ...accessOf(tools, options), emit }),
-      ),
-    );
+    const step = await withEnds(request, context, (ends) => planSync(options, masters, ends, context));
     const plan: Plan = {
       version: PLAN_VERSION,
       operation: 'sync',
@@ -48,7 +42,7 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
       steps: [step],
     };
     // The checkpoint takes the place of a saved plan.
-    yield* withResultLast(runPlan(plan, topology, tools, { ...options, savePlan: async () => undefined }));
+    yield* withResultLast(runPlan(plan, topology, { ...context, savePlan: undefined }));
   });
 }
 
@@ -69,25 +63,23 @@ async function* withResultLast(
   } catch (error) {
     const message =
       'The source refuses writes. To release it, run the command with --release instead of --cutover.';
-    if (result?.cutover) yield { type: 'note', severity: 'warning', message };
+    if (result?.cutover) yield warning(message);
     throw error;
   }
 }
 
 /** Lets the source of a cutover accept writes again. Ends with a "finished" event. Throws a TribError. */
 export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const startMs = tools.clock.monotonicMs();
-    yield* channel<TribEvent, void>(async (emit) => {
-      const { nodes, failures, names } = await releaseNodes(options, { ...accessOf(tools, options), emit });
-      try {
-        releaseCutovers(options, names);
-      } catch (error) {
-        expectSystemError(error);
-        const message = `Cannot record the release in ${options.stateDir}: ${reasonOf(error)}. Another sync may need --start-over.`;
-        emit({ type: 'note', severity: 'warning', message });
-      }
-      if (failures.length === 0) return emit({ type: 'source-released', nodes });
+  return withContext(options, async function* (context) {
+    const { nodes, failures, names } = await releaseNodes(options, context);
+    try {
+      releaseCutovers(options, names);
+    } catch (error) {
+      expectSystemError(error);
+      const message = `Cannot record the release in ${options.stateDir}: ${reasonOf(error)}. Another sync may need --start-over.`;
+      yield warning(message);
+    }
+    if (failures.length > 0)
       throw new TribError(
         'failed',
         ['These nodes of the source may still refuse writes:', ...failures].join('\n  '),
@@ -95,7 +87,7 @@ export function releaseSource(options: ReleaseOptions): AsyncGenerator<TribEvent
           hint: 'All others accept writes. Run the command again when these nodes allow it.',
         },
       );
-    });
-    yield finishedWithoutMoves('sync', true, tools.clock.monotonicMs() - startMs);
+    yield { type: 'source-released', nodes };
+    yield finishedWithoutMoves('sync', true, context.elapsedMs());
   });
 }

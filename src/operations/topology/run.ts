@@ -1,15 +1,17 @@
 /** Compares a cluster with a topology file, creates it, or changes it to match the file. */
+
 import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
 import { type ClusterNode, type Topology, viewsOf } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { type Cast, type CreateRequest, planCreateAs, weightedCast } from '../create/plan.ts';
 import { mayPromote } from '../create/run.ts';
@@ -42,12 +44,11 @@ export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists
 
 /** Changes nothing. Ends with a "finished" event; `ok` if nothing differs. Throws a TribError. */
 export function diff(options: LayoutOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* ({ pool, clock }) {
-    const startMs = clock.monotonicMs();
+  return withContext(options, async function* ({ pool, elapsedMs }) {
     const found = await surveyLayout(pool, options.layout);
     const comparison = yield* compare(options.layout, found);
     const ok = comparison.differences.length === 0;
-    yield finishedWithoutMoves('diff', ok, clock.monotonicMs() - startMs);
+    yield finishedWithoutMoves('diff', ok, elapsedMs());
   });
 }
 
@@ -56,22 +57,21 @@ export function diff(options: LayoutOptions): AsyncGenerator<TribEvent, void> {
  * form another cluster or are not empty, and those of `create`.
  */
 export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     const { layout } = options;
     const addresses = addressesIn(layout);
-    yield* waitForNodes(addresses, tools, options);
+    yield* waitForNodes(addresses, context);
     if (options.ifNotExists === true) {
       const request = requestOf(options, layout.replicas ?? 0);
       yield* createIfMissing(
         { addresses, request, castOf: (nodes) => castOf(layout, nodes, request) },
-        tools,
-        options,
+        context,
       );
       return;
     }
-    const found = await surveyLayout(tools.pool, layout);
+    const found = await surveyLayout(context.pool, layout);
     if (found.cluster === undefined) {
-      yield* make(found, options, tools);
+      yield* make(found, context);
       return;
     }
     const { differences } = yield* compare(options.layout, found);
@@ -91,19 +91,19 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
 /** Creates the cluster if there is none. Ends with a "finished" event. Throws a TribError. */
 export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEvent, void> {
   const { layout, prune = false, moveOptions = defaultMoveOptions } = options;
-  return withTools(options, async function* (tools) {
-    yield* waitForNodes(addressesIn(layout), tools, options);
-    const found = await surveyLayout(tools.pool, layout);
+  return withContext(options, async function* (context) {
+    yield* waitForNodes(addressesIn(layout), context);
+    const found = await surveyLayout(context.pool, layout);
     if (found.cluster === undefined) {
-      yield* make(found, options, tools);
+      yield* make(found, context);
       return;
     }
     const { cluster } = found;
     yield* compare(layout, found);
     const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
-    const finished = yield* runPlan(plan, cluster, tools, options);
+    const finished = yield* runPlan(plan, cluster, context);
     if (finished.outcome === 'done' && plan.steps.length > 0) {
-      const pool = tools.pool.impatient();
+      const pool = context.pool.impatient();
       const now = await surveyLayout(pool, layout).finally(() => pool.close());
       yield* compare(layout, now);
     }
@@ -118,32 +118,27 @@ async function* compare(layout: Layout, found: Found): AsyncGenerator<TribEvent,
   return comparison;
 }
 
-async function* make(
-  found: Found,
-  options: CreateFromOptions,
-  tools: Tools,
-): AsyncGenerator<TribEvent, void> {
+async function* make(found: Found, context: Context & CreateFromOptions): AsyncGenerator<TribEvent, void> {
   const [away] = found.silences;
   if (away !== undefined) throw new TribError('connect', away.reason, { hint: 'Is the node running?' });
   const topology = apart(found);
   yield { type: 'surveyed', topology };
-  const plan = await planFor(found, topology, options, tools);
-  yield* runCreatePlan(plan, topology, tools, options);
+  const plan = await planFor(found, topology, context);
+  yield* runCreatePlan(plan, topology, context);
 }
 
 async function planFor(
   found: Found,
   topology: Topology,
-  options: CreateFromOptions,
-  tools: Tools,
+  context: Context & CreateFromOptions,
 ): Promise<CreatePlan> {
-  const { holders, replicas } = rolesOf(options.layout, found);
+  const { holders, replicas } = rolesOf(context.layout, found);
   return planCreateAs(topology, holders, replicas, {
     ...requestOf(
-      options,
-      options.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
+      context,
+      context.layout.replicas ?? Math.floor(replicas.length / Math.max(1, holders.length)),
     ),
-    mayPromote: options.serveAtOnce === true && replicas.length > 0 && (await mayPromote(tools, topology)),
+    mayPromote: context.serveAtOnce === true && replicas.length > 0 && (await mayPromote(context, topology)),
   });
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { credentialsFor, requireSamePassword } from '../../local/password.ts';
 import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
 import { type RunningNode, restartNodes, type Up } from '../../local/start.ts';
@@ -155,15 +155,14 @@ export function untilServing(
   seeds: readonly Address[],
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  return withTools({ ...options, client: impatient(options.client) }, async function* (tools) {
-    const startMs = tools.clock.monotonicMs();
-    const topology = yield* untilReady(tools, {
+  return withContext({ ...options, client: impatient(options.client) }, async function* (context) {
+    const topology = yield* untilReady(context, {
       seeds,
       for: ['ok', 'converged', 'replicas'],
       timeoutMs: readyTimeoutMs,
       survey: checkedParts,
     });
-    if (topology !== undefined) yield* checkTopology(tools, topology, { seeds }, startMs);
+    if (topology !== undefined) yield* checkTopology(context, topology, { seeds });
   });
 }
 

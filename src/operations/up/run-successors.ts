@@ -15,14 +15,16 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { isRunning } from '../../local/process.ts';
 import { addressOf, type LocalCluster } from '../../local/state.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isMasterAlready } from '../../protocol/text/server-replies.ts';
+import type { Context } from '../../runtime/context.ts';
 import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, Tools } from '../../runtime/options.ts';
+import { note, warning } from '../../runtime/events.ts';
+import type { OperationOptions } from '../../runtime/options.ts';
 import { pause } from '../../runtime/wait-for-nodes.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { survey } from '../../survey/survey.ts';
@@ -39,18 +41,18 @@ export function replaceEndedMasters(
   const running = servers.filter(isRunning).map(addressOf);
   const hasEnded = (address: Address | undefined): boolean =>
     servers.some((node) => node.port === address?.port && !isRunning(node));
-  return withTools(options, async function* (tools) {
+  return withContext(options, async function* (context) {
     if (running.length === 0) {
       yield lossWarning('all servers');
       return;
     }
-    const deadlineMs = tools.clock.monotonicMs() + nodeTimeoutMs + defaultJoinTimeoutMs;
-    for (; ; await pause(tools, lookEveryMs)) {
+    const deadlineMs = context.clock.monotonicMs() + nodeTimeoutMs + defaultJoinTimeoutMs;
+    for (; ; await pause(context, lookEveryMs)) {
       // Sentinels promote a replica themselves.
-      const topology = cluster.masterName === undefined ? await survey(tools.pool, running) : undefined;
+      const topology = cluster.masterName === undefined ? await survey(context.pool, running) : undefined;
       const masters =
         topology === undefined ? [] : slotHolders(topology).filter(({ address }) => hasEnded(address));
-      const views = await Promise.all(running.map((address) => askLocalServer(tools.pool, address)));
+      const views = await Promise.all(running.map((address) => askLocalServer(context.pool, address)));
       const followed =
         masters.find(({ id }) =>
           topology?.nodes.some((node) => node.masterId === id && !hasEnded(node.address)),
@@ -60,12 +62,12 @@ export function replaceEndedMasters(
         return;
       }
       const example = `no replica has taken over from ${formatAddress(followed)}`;
-      if (tools.clock.monotonicMs() > deadlineMs)
+      if (context.clock.monotonicMs() > deadlineMs)
         throw new TribError('timeout', `No server was restarted: ${example}, which would return empty.`, {
           hint: 'To see why, use trib status.',
         });
       yield { type: 'waiting', missing: 1, example };
-      if (topology !== undefined) yield* promoteOne(topology, masters, tools);
+      if (topology !== undefined) yield* promoteOne(topology, masters, context);
     }
   });
 }
@@ -74,7 +76,7 @@ export function replaceEndedMasters(
 async function* promoteOne(
   topology: Topology,
   masters: readonly ClusterNode[],
-  { pool }: Tools,
+  { pool }: Context,
 ): AsyncGenerator<TribEvent, void> {
   // Wait until the last promotion has propagated, so that no shard gets two.
   if (!allAgreeAboutSlots(viewsOf(topology))) return;
@@ -87,7 +89,7 @@ async function* promoteOne(
     // It refuses if it has just been elected.
     const [reply] = await pool.at(best).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
     const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
-    if (!(reply instanceof ReplyError)) yield { type: 'note', severity: 'note', message };
+    if (!(reply instanceof ReplyError)) yield note(message);
     else if (!isMasterAlready(reply.message)) throw refusal(best.address, ['CLUSTER', 'FAILOVER'], reply);
     return;
   }
@@ -95,5 +97,5 @@ async function* promoteOne(
 
 function lossWarning(name: string): TribEvent {
   const message = `The keys of ${name} were in memory only, and no running replica has them. To keep data, use --keep.`;
-  return { type: 'note', severity: 'warning', message };
+  return warning(message);
 }

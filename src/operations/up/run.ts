@@ -2,6 +2,7 @@
  * Creates a local cluster, or a master with replicas and Sentinels: its folder, its processes and the cluster itself. Saves each process as soon as it is
  * started, so that `trib down` finds it even if this program is killed.
  */
+
 import { join } from 'node:path';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -30,6 +31,7 @@ import {
 } from '../../local/tls.ts';
 import type { Credentials } from '../../protocol/text/addresses.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
+import { note } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
 import { create } from '../create/run.ts';
 import { clusterToContinue, persistenceDirectives, restartCluster, untilServing } from './run-again.ts';
@@ -79,11 +81,7 @@ export async function* up(
     const ownsDir = former.ownsDir || request.ownsDir;
     const continued = yield* restartCluster(request, { ...former, ownsDir }, tools.clock, options);
     if (continued !== undefined) return continued;
-    yield {
-      type: 'note',
-      severity: 'note',
-      message: 'The cluster was half made and has no keys, so it is made anew.',
-    };
+    yield note('The cluster was half made and has no keys, so it is made anew.');
     await removeCluster(dir, readState(dir) ?? former, tools.clock);
   }
   requireNoCluster(dir);

@@ -1,6 +1,6 @@
 /** Reads the data sets of a comparison through failovers, and reports the progress. */
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
@@ -12,24 +12,25 @@ const reportEveryMs = 100;
 export class Reading {
   readonly #sets: readonly DataSet[];
   readonly #scope: Scope;
-  readonly #access: Access;
+  readonly #context: Context;
   #done = 0;
   #reportedMs = 0;
   /** Keys of both sides together. */
   total: number;
 
-  constructor(sets: readonly DataSet[], scope: Scope, access: Access) {
+  constructor(sets: readonly DataSet[], scope: Scope, context: Context) {
     this.#sets = sets;
     this.#scope = scope;
-    this.#access = access;
+    this.#context = context;
     for (const data of sets)
-      data.beforeBatch = (master, commands) => access.pace?.throttle.giveWay(master, access.signal, commands);
+      data.beforeBatch = (master, commands) =>
+        context.pace?.throttle.giveWay(master, context.signal, commands);
     this.total = scope.countIn(sets.flatMap(({ shards }) => shards));
   }
 
   /** Throws a TribError, or Interrupted. */
   patiently<T>(read: () => Promise<T>): Promise<T> {
-    return patiently(this.#access, this.#sets[0]?.shards[0]?.address as Address, async (isRepeated) => {
+    return patiently(this.#context, this.#sets[0]?.shards[0]?.address as Address, async (isRepeated) => {
       if (isRepeated) await Promise.all(this.#sets.map((data) => data.look()));
       return read();
     });
@@ -45,7 +46,7 @@ export class Reading {
   }
 
   count(keys: number): void {
-    const { clock, emit } = this.#access;
+    const { clock, emit } = this.#context;
     this.#done += keys;
     if (clock.monotonicMs() - this.#reportedMs < reportEveryMs) return;
     this.#reportedMs = clock.monotonicMs();

@@ -2,14 +2,13 @@
 
 import { pollFor } from '../../core/clock.ts';
 import type { Selection } from '../../core/selection.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { channel } from '../../runtime/channel.ts';
-import { type Access, Interrupted } from '../../runtime/context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { accessOf, type SeededOptions } from '../../runtime/options.ts';
+import { type Context, Interrupted } from '../../runtime/context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
+import type { SeededOptions } from '../../runtime/options.ts';
 import { type Ends, openDataSet, withEnds } from '../../steps/sync-keys/ends.ts';
 import {
   compareLibraries,
@@ -48,23 +47,21 @@ const libraryPauseMs = 200;
 
 /** Ends with a "verified" and a "finished" event, which is not `ok` if something differs. Throws a TribError. */
 export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> {
-  return withTools(options, async function* (tools) {
-    const startMs = tools.clock.monotonicMs();
+  return withContext(options, async function* (context) {
     const { source, fromMaster, seeds } = options;
-    tools.pace.start({ ...defaultMoveOptions, maxLoadPercent: options.maxLoadPercent });
+    context.pace?.start({ ...defaultMoveOptions, maxLoadPercent: options.maxLoadPercent });
     const scope = new Scope(options);
     const findings = new Findings(options.ttlToleranceMs ?? 0);
     try {
-      yield* channel<TribEvent, void>((emit) => {
-        const access = { ...accessOf(tools, options), pace: tools.pace, emit };
-        if ('dir' in source) return withBackup(source.dir, options, findings, access);
+      if ('dir' in source) await withBackup(source.dir, findings, context);
+      else {
         const request = { source, fromMaster, target: seeds, scope };
-        return withEnds(request, access, (ends) => withSource(ends, options, findings, access));
-      });
+        await withEnds(request, context, (ends) => withSource(ends, findings, context));
+      }
     } catch (error) {
       if (!(error instanceof Interrupted)) throw error;
       yield {
-        ...finishedWithoutMoves('verify', false, tools.clock.monotonicMs() - startMs),
+        ...finishedWithoutMoves('verify', false, context.elapsedMs()),
         outcome: 'interrupted',
       };
       return;
@@ -77,33 +74,24 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
         ? `No key matches ${patterns.join(' or ')}`
         : `There are no ${scope.describe()}`;
     if (result.keys === 0 && (patterns.length > 0 || scope.hasPatterns))
-      yield {
-        type: 'note',
-        severity: 'warning',
-        message: `${reason}, so none was compared.`,
-      };
+      yield warning(`${reason}, so none was compared.`);
     yield { type: 'verified', ...result };
-    yield finishedWithoutMoves('verify', result.differenceCount === 0, tools.clock.monotonicMs() - startMs);
+    yield finishedWithoutMoves('verify', result.differenceCount === 0, context.elapsedMs());
   });
 }
 
-async function withSource(
-  ends: Ends,
-  options: VerifyOptions,
-  findings: Findings,
-  access: Access,
-): Promise<void> {
-  const { maxLagMs = defaultMaxLagMs, functions = true } = options;
-  const reading = new Reading([ends.target, ends.source], ends.scope, access);
-  warnOf([emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(), access);
+async function withSource(ends: Ends, findings: Findings, context: Context & VerifyOptions): Promise<void> {
+  const { maxLagMs = defaultMaxLagMs, functions = true } = context;
+  const reading = new Reading([ends.target, ends.source], ends.scope, context);
+  warnOf([emptyDatabase(context.fromDb, ends.source.realDatabases, 'the source') ?? []].flat(), context);
   const [from, to] = [ends.source.clocks, ends.target.clocks];
   warnOf(
     [...clocksBetween(from, to), ...clockWarnings(from, 'the source'), ...clockWarnings(to, 'the target')],
-    access,
+    context,
   );
   if (functions) {
     let differences: LibraryDifference[] = [];
-    await pollFor(access.clock, { timeoutMs: maxLagMs, pauseMs: libraryPauseMs }, async () => {
+    await pollFor(context.clock, { timeoutMs: maxLagMs, pauseMs: libraryPauseMs }, async () => {
       differences = await reading.patiently(async () =>
         compareLibraries(merged(await librariesOn(ends.source)), ends),
       );
@@ -114,26 +102,21 @@ async function withSource(
   await compareLive(ends, maxLagMs, findings, reading);
 }
 
-async function withBackup(
-  dir: string,
-  options: VerifyOptions,
-  findings: Findings,
-  access: Access,
-): Promise<void> {
-  const { partial = false } = options;
+async function withBackup(dir: string, findings: Findings, context: Context & VerifyOptions): Promise<void> {
+  const { partial = false } = context;
   const listing = await listFiles(dir, partial);
-  const choice = new Choice(options);
-  const ends = { target: await openDataSet(options.seeds, access), scope: choice.scope };
+  const choice = new Choice(context);
+  const ends = { target: await openDataSet(context.seeds, context), scope: choice.scope };
   try {
     const files = await verifyFiles(listing, {
       partial,
-      warn: (message) => warnOf([message], access),
+      warn: (message) => warnOf([message], context),
       check: (key, file) => void choice.take(key, file),
     });
-    warnOf([choice.emptyDatabase ?? []].flat(), access);
-    warnOf(clockWarnings(ends.target.clocks, 'the target'), access);
-    const reading = new Reading([ends.target], ends.scope, access);
-    if (options.functions !== false)
+    warnOf([choice.emptyDatabase ?? []].flat(), context);
+    warnOf(clockWarnings(ends.target.clocks, 'the target'), context);
+    const reading = new Reading([ends.target], ends.scope, context);
+    if (context.functions !== false)
       addLibraries(await reading.patiently(() => compareLibraries(librariesIn(files), ends)), findings);
     await compareBackup(files, ends, findings, reading);
   } finally {
@@ -141,8 +124,8 @@ async function withBackup(
   }
 }
 
-function warnOf(messages: readonly string[], { emit }: Access): void {
-  for (const message of messages) emit({ type: 'note', severity: 'warning', message });
+function warnOf(messages: readonly string[], { emit }: Context): void {
+  for (const message of messages) emit(warning(message));
 }
 
 function addLibraries(differences: readonly LibraryDifference[], findings: Findings): void {

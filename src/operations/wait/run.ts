@@ -10,10 +10,11 @@ import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/r
 import type { Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import { withTools } from '../../engine/with-tools.ts';
+import { withContext } from '../../engine/with-context.ts';
 import { isLoading } from '../../protocol/text/server-replies.ts';
+import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions, SeededOptions, Tools } from '../../runtime/options.ts';
+import type { OperationOptions, SeededOptions } from '../../runtime/options.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
@@ -40,10 +41,9 @@ interface Missing {
  * for unreachable nodes.
  */
 export function wait(options: WaitOptions): AsyncGenerator<TribEvent, void> {
-  return withTools({ ...options, client: impatient(options.client) }, async function* (tools) {
-    const startMs = tools.clock.monotonicMs();
-    yield* untilReady(tools, options);
-    yield finishedWithoutMoves('wait', true, tools.clock.monotonicMs() - startMs);
+  return withContext({ ...options, client: impatient(options.client) }, async function* (context) {
+    yield* untilReady(context, options);
+    yield finishedWithoutMoves('wait', true, context.elapsedMs());
   });
 }
 
@@ -54,7 +54,7 @@ export function impatient(client: OperationOptions['client']): Partial<ClientOpt
 
 /** Like `wait`, without its "finished" event. Returns the cluster as it was when it was ready; undefined for a group. */
 export async function* untilReady(
-  { pool, clock }: Pick<Tools, 'pool' | 'clock'>,
+  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
   options: Pick<WaitOptions, 'seeds' | 'for' | 'timeoutMs'> & { readonly survey?: SurveyOptions },
 ): AsyncGenerator<TribEvent, Topology | undefined> {
   const startMs = clock.monotonicMs();

@@ -17,6 +17,7 @@ import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info
 import { parseNodes } from '../../protocol/text/nodes.ts';
 import { clusterNodes } from '../../survey/cluster-nodes.ts';
 import type { TribEvent } from '../events.ts';
+import { note } from '../events.ts';
 import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { SpotCheck } from './spot-check.ts';
 import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
@@ -214,7 +215,7 @@ export class TargetGuard {
     }
     if (!this.#hasLostReplicas) return;
     this.#hasLostReplicas = false;
-    emit({ type: 'note', severity: 'note', message: `${name} no longer has a live replica.` });
+    emit(note(`${name} no longer has a live replica.`));
   }
 
   async #look(): Promise<void> {

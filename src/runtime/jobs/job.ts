@@ -12,10 +12,9 @@ import { JobListener } from './listener.ts';
 import type { Answer, PaceChange, Question } from './messages.ts';
 import type { RunningJob } from './running-jobs.ts';
 
-export interface JobTools {
+export interface JobContext {
   readonly pool: ClientPool;
   readonly clock: Clock;
-  readonly pace: Pace;
   /** Distinguishes this run from others. */
   readonly jobId: string;
 }
@@ -30,15 +29,17 @@ export const pacedSteps: ReadonlySet<Step['kind']> = new Set([
 ]);
 
 export class Job {
-  readonly #tools: JobTools;
+  readonly #context: JobContext;
+  readonly #pace: Pace;
   readonly #progress: JobProgress;
   #plan: Plan | undefined;
   #startedAt = '';
   #listener: JobListener | undefined;
 
-  constructor(tools: JobTools) {
-    this.#tools = tools;
-    this.#progress = new JobProgress(tools.clock);
+  constructor(context: JobContext, pace: Pace) {
+    this.#pace = pace;
+    this.#context = context;
+    this.#progress = new JobProgress(context.clock);
   }
 
   /** Handles every event of the run. */
@@ -62,7 +63,7 @@ export class Job {
   /** Resolves when other processes can find this run, or the masters have refused that. */
   async announce(topology: Topology): Promise<void> {
     if (this.isAnnounced) return;
-    const { pool, clock } = this.#tools;
+    const { pool, clock } = this.#context;
     this.#startedAt = new Date(clock.nowMs()).toISOString();
     this.#listener = new JobListener(pool, clock, (question) => this.#answer(question));
     await this.#listener.listen(answeringMasters(topology));
@@ -77,7 +78,7 @@ export class Job {
     const steps = this.#plan?.steps ?? [];
     if (!steps.some(({ kind }) => pacedSteps.has(kind)))
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
-    this.#tools.pace.change(change);
+    this.#pace.change(change);
     const noPause = `A ${this.#plan?.operation} does not use MIGRATE, so --max-pause does not apply to it.`;
     if (this.#usesRestore) return change.maxPauseMs === undefined ? [] : [noPause];
     return this.#progress.isByServers ? notesForServers(change) : [];
@@ -90,14 +91,14 @@ export class Job {
   #describe(): RunningJob {
     const { slots, keys, keysPerSecond } = this.#progress;
     return {
-      id: this.#tools.jobId,
+      id: this.#context.jobId,
       operation: this.#plan?.operation ?? 'reshard',
       startedAt: this.#startedAt,
       host: hostname(),
       pid: process.pid,
       ...{ slots, keys, keysPerSecond },
-      limits: { ...this.#tools.pace.limits, ...(this.#usesRestore && { maxPauseMs: null }) },
-      givesWayOn: this.#tools.pace.throttle.givesWayOn,
+      limits: { ...this.#pace.limits, ...(this.#usesRestore && { maxPauseMs: null }) },
+      givesWayOn: this.#pace.throttle.givesWayOn,
     };
   }
 }

@@ -4,7 +4,7 @@ import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { answeringMasters, claimantsBySlot, slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { nameOfId, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { JobTools } from './job.ts';
+import type { JobContext } from './job.ts';
 import { describeJob } from './job-text.ts';
 import { findMovers, type Mover } from './other-tools.ts';
 import { otherSlotJobs } from './refuse-beside-jobs.ts';
@@ -23,20 +23,20 @@ export const noMoves: ExternalMigrations = { slots: new SlotSet(), reasons: [] }
  * slots in order.
  */
 export async function findExternalMigrations(
-  tools: JobTools,
+  context: JobContext,
   look: () => Promise<Topology>,
 ): Promise<{ readonly topology: Topology; readonly moving: ExternalMigrations }> {
   const first = await look();
-  const jobs = await otherSlotJobs(tools, first);
+  const jobs = await otherSlotJobs(context, first);
   const ofJobs = jobs.map(({ job, slots }) => ({
     slots: SlotSet.fromRanges(slots),
-    reason: describeJob(job, tools.clock.nowMs()),
+    reason: describeJob(job, context.clock.nowMs()),
   }));
   const known = new SlotSet(ofJobs.flatMap(({ slots }) => [...slots]));
   const isExplained = [...slotsInDoubt(first)].every((slot) => known.has(slot));
-  const movers = isExplained ? [] : await findMovers(tools, first, known);
+  const movers = isExplained ? [] : await findMovers(context, first, known);
   const masters = answeringMasters(first);
-  const isSilent = !isExplained && (await hasSilentJob(tools.pool, masters, tools.clock));
+  const isSilent = !isExplained && (await hasSilentJob(context.pool, masters, context.clock));
   const topology = isExplained ? first : await look();
   const groups = [
     ...ofJobs,

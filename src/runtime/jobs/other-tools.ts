@@ -14,7 +14,7 @@ import { type ListedClient, parseClients } from '../../protocol/text/client-list
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
 import { fetchOwnNode } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
-import type { JobTools } from './job.ts';
+import type { JobContext } from './job.ts';
 
 /** CLIENT LIST counts idle time in whole seconds: after this time an inactive client is idle for at least 1 s. */
 const watchMs = 1100;
@@ -33,7 +33,7 @@ export interface Mover {
  * other slots, otherwise no time. Never throws.
  */
 export async function findMovers(
-  tools: JobTools,
+  context: JobContext,
   topology: Topology,
   known: SlotSet,
 ): Promise<readonly Mover[]> {
@@ -41,7 +41,7 @@ export async function findMovers(
     answeringMasters(topology).map(async (node) => {
       const open = new SlotSet(openSlotsOf(node).filter((slot) => !known.has(slot)));
       if (open.size === 0) return undefined;
-      return findMover(tools, node, open, known.size > 0).catch(ifFailed(undefined));
+      return findMover(context, node, open, known.size > 0).catch(ifFailed(undefined));
     }),
   );
   return movers.filter((mover) => mover !== undefined);
@@ -49,20 +49,20 @@ export async function findMovers(
 
 /** `besideJobs`: a client that continues with MIGRATE may be a known trib job. */
 async function findMover(
-  tools: JobTools,
+  context: JobContext,
   node: ClusterNode,
   open: SlotSet,
   besideJobs: boolean,
 ): Promise<Mover | undefined> {
-  const { pool, clock } = tools;
-  const suspects = (await listClients(tools, node)).filter(
+  const { pool, clock } = context;
+  const suspects = (await listClients(context, node)).filter(
     ({ idleSeconds, command }) => idleSeconds <= 1 && movingCommands.has(command),
   );
   const [first] = suspects;
   if (first === undefined) return undefined;
-  const before = await stateOf(tools, node, open);
+  const before = await stateOf(context, node, open);
   const hasChanged = async (): Promise<true | undefined> =>
-    hasMoved(before, await stateOf(tools, node, open)) || undefined;
+    hasMoved(before, await stateOf(context, node, open)) || undefined;
   if (await pollFor(clock, { timeoutMs: watchMs, pauseMs }, hasChanged))
     return { node, address: first.address };
   if (besideJobs) return undefined;
@@ -73,7 +73,7 @@ async function findMover(
   return busy === undefined ? undefined : { node, address: busy.address };
 }
 
-async function listClients({ pool }: Pick<JobTools, 'pool'>, node: ClusterNode): Promise<ListedClient[]> {
+async function listClients({ pool }: Pick<JobContext, 'pool'>, node: ClusterNode): Promise<ListedClient[]> {
   return parseClients(String(await pool.at(node).call(['CLIENT', 'LIST'], { repeatable: true })));
 }
 
@@ -81,7 +81,7 @@ async function listClients({ pool }: Pick<JobTools, 'pool'>, node: ClusterNode):
 type SlotState = ReadonlyMap<number, number>;
 
 async function stateOf(
-  { pool }: Pick<JobTools, 'pool'>,
+  { pool }: Pick<JobContext, 'pool'>,
   node: ClusterNode,
   slots: SlotSet,
 ): Promise<SlotState> {

@@ -140,8 +140,7 @@ async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContex
   const send = async (): Promise<Reply> => {
     for (const startMs = clock.monotonicMs(); ; await delay(clock, busLinkPauseMs)) {
       const [reply = null] = await pool.at(node).pipeline([command]);
-      const isOver =
-        clock.monotonicMs() - startMs > context.joinTimeoutMs || context.signal?.aborted === true;
+      const isOver = clock.monotonicMs() - startMs > context.joinTimeoutMs || context.signal.aborted;
       if (isOver || !(reply instanceof ReplyError && isLoading(reply.message))) return reply;
     }
   };

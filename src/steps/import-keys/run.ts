@@ -94,7 +94,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         }
         queue.added();
         await queue.room();
-      } while (cursor !== '0' && !queue.hasEnded && context.signal?.aborted !== true);
+      } while (cursor !== '0' && !queue.hasEnded && !context.signal.aborted);
     };
     const listAll = async (): Promise<void> => {
       for (const { database } of databases) await list(database);
@@ -105,7 +105,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     );
     await untilReplicated(context);
     settle(migrator.result, context);
-    if (context.signal?.aborted === true) throw new Interrupted();
+    if (context.signal.aborted) throw new Interrupted();
     refuseLeftovers(migrator.result, step);
     refuseNewKeys(sumOf(await inspect()), migrator.result, step);
     return migrator.result.written + migrator.result.already > 0 ? 'done' : 'already';

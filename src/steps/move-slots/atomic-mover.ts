@@ -18,7 +18,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { poll, type StepContext, uninterruptible } from '../../runtime/context.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
@@ -100,7 +100,7 @@ export class AtomicMover {
     const ended = await this.#end(started, keys);
     this.#report(ended, ended.progress === 'done' ? keys : 0);
     if (ended.progress !== 'done' && this.#obstacle !== undefined) throw this.#obstacle;
-    if (ended.progress === 'cancelled' && this.#context.signal?.aborted === true) return false;
+    if (ended.progress === 'cancelled' && this.#context.signal.aborted) return false;
     if (ended.progress !== 'done') throw await this.#failure(ended);
     await this.#untilOwned(started.slots);
     this.#keys.moved += keys;
@@ -250,7 +250,7 @@ export class AtomicMover {
   async #untilOwned(slots: readonly SlotRange[]): Promise<void> {
     const { source, target, step } = this.#ends;
     await poll(
-      { ...this.#context, signal: undefined },
+      uninterruptible(this.#context),
       async () => {
         const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
         const lacks = views.findIndex(

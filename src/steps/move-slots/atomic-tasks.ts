@@ -3,6 +3,7 @@
  * cancelled. After a task it deletes ("trims") the keys of slots that it does not own, and cannot receive these slots
  * meanwhile.
  */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
@@ -19,6 +20,7 @@ import {
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
+import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import type { Ends } from './ends.ts';
 
@@ -97,7 +99,7 @@ async function untilTrimmed(client: NodeClient, context: StepContext): Promise<v
   if (left === undefined) return;
   const node = formatAddress(client.address);
   const message = `Waiting until ${node} has deleted the keys that an earlier migration left there.`;
-  context.emit({ type: 'note', severity: 'note', message });
+  context.emit(note(message));
   while (left !== undefined) {
     const before: number = left;
     await poll(

@@ -15,6 +15,7 @@ import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts
 import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
@@ -92,7 +93,7 @@ export async function moveAtomically(
   while (left.size > 0) {
     do await throttle?.beforeMigration([source, target], context.signal);
     while (await context.pace?.untilContinued(context.signal));
-    if (context.signal?.aborted === true) break;
+    if (context.signal.aborted) break;
     const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
     const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers));
     const run = (): Promise<void> =>
@@ -120,7 +121,7 @@ export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepCon
   const { allowsMigrate, advice, code } = error.failure;
   if (!allowsMigrate) throw error;
   const message = `${error.message} Using MIGRATE instead. ${code === 'unsafe' ? '' : advice}`.trim();
-  emit({ type: 'note', severity: 'note', message });
+  emit(note(message));
   return { ...context, atomic: undefined };
 }
 

@@ -8,6 +8,7 @@ import { allEnded } from '../../core/all-ended.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { uninterruptible } from '../../runtime/context.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { countKeys, keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
@@ -79,8 +80,8 @@ export async function moveStages(
   ];
   const stuck = await moveFullSlots(ends, closer, 'setslot', drainerOf, full, context, moved);
   // If any slot was moved, the last one is moved too, even after an interruption.
-  if (last !== undefined && (done.size > 0 || context.signal?.aborted !== true)) {
-    const unsignalled = { ...context, signal: undefined };
+  if (last !== undefined && (done.size > 0 || !context.signal.aborted)) {
+    const unsignalled = uninterruptible(context);
     const slots = [{ ...last, state: 'closed' as const }];
     stuck.push(...(await moveFullSlots(ends, closer, 'gossip', drainerOf, slots, unsignalled, moved)));
   }
@@ -149,7 +150,7 @@ async function moveEmptySlots(
     while (next < slots.length) {
       for (const end of [ends.source, ends.target]) await context.pace?.throttle.giveWay(end, context.signal);
       await context.pace?.untilContinued(context.signal);
-      if (context.signal?.aborted === true || next === slots.length) return;
+      if (context.signal.aborted || next === slots.length) return;
       const batch = slots.slice(next, next + emptyBatchSlots);
       next += batch.length;
       await closer.ready();

@@ -174,7 +174,7 @@ class SlotStream {
   }
 
   get #stopped(): boolean {
-    return this.#failure !== undefined || this.#context.signal?.aborted === true;
+    return this.#failure !== undefined || this.#context.signal.aborted;
   }
 
   /** Commands with several keys can fail while their slot is open, so a slower move opens fewer slots. */

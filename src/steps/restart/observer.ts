@@ -1,4 +1,5 @@
 /** Surveys a cluster repeatedly while one of its nodes restarts. Follows nodes to new addresses by their IDs. */
+
 import type { ClientPool } from '../../client/pool.ts';
 import { whyBehind } from '../../cluster/readiness.ts';
 import {
@@ -13,7 +14,8 @@ import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { poll, type StepContext, uninterruptible } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { defaultRestartTimeoutMs, type Restarts } from '../../runtime/restarts.ts';
 import { survey } from '../../survey/survey.ts';
 
@@ -35,7 +37,7 @@ export class Observer {
 
   constructor({ id, address }: NodeRef, context: StepContext) {
     this.restarts = context.restarts;
-    this.timeoutMs = context.restarts.restartTimeoutMs ?? defaultRestartTimeoutMs;
+    this.timeoutMs = context.restartTimeoutMs ?? defaultRestartTimeoutMs;
     this.#id = id;
     this.#address = address;
     this.#context = context;
@@ -69,11 +71,11 @@ export class Observer {
 
   /** From now on, the step is finished even if the operator interrupts. */
   ignoreInterrupts(): void {
-    this.#context = { ...this.#context, signal: undefined };
+    this.#context = uninterruptible(this.#context);
   }
 
   warn(message: string): void {
-    this.#context.emit({ type: 'note', severity: 'warning', message });
+    this.#context.emit(warning(message));
   }
 
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
@@ -141,7 +143,7 @@ export async function observing(
   const observer = new Observer(node, context);
   try {
     if (nodeById(observer.topology, node.id) !== undefined) return await work(observer);
-    observer.restarts.pendingRestarts?.remove(node.id);
+    observer.context.pendingRestarts?.remove(node.id);
     observer.warn(`${observer.name} (${node.id.slice(0, 8)}) has left the cluster, so its step is skipped.`);
     return 'already';
   } finally {

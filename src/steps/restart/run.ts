@@ -42,7 +42,7 @@ export function restart(step: Restart, context: StepContext): Promise<'done' | '
     const { topology: before, node } = observer;
     await order(step, observer);
     if (!(await untilRestarted(step, observer))) {
-      observer.restarts.pendingRestarts?.remove(node.id);
+      observer.context.pendingRestarts?.remove(node.id);
       refuseOtherRestarts(before, observer);
       throw new TribError(
         'failed',
@@ -63,7 +63,7 @@ export function restart(step: Restart, context: StepContext): Promise<'done' | '
 
 /** A command outlives the trib that started it, and its effect may come after its end. */
 async function untilEarlierOrdersEnd(step: Restart, observer: Observer): Promise<void> {
-  const { pendingRestarts } = observer.restarts;
+  const { pendingRestarts } = observer.context;
   await observer.until(({ nodes }) => {
     for (const node of nodes) {
       const pid = pendingRestarts?.find(node.id)?.pid;
@@ -85,8 +85,11 @@ async function prepare(step: Restart, observer: Observer): Promise<boolean> {
       `${observer.name} cannot be restarted safely`,
     );
     if (isRestarted()) return false;
-    const { node, topology, restarts } = observer;
-    refuseRisks(topology, [node], { allowDowntime: step.downtime, allowDataLoss: restarts.allowDataLoss });
+    const { node, topology } = observer;
+    refuseRisks(topology, [node], {
+      allowDowntime: step.downtime,
+      allowDataLoss: observer.context.allowDataLoss,
+    });
     if (node.slotCount === 0) return true;
     if (isLoneMaster(topology, node)) {
       if (isPersistent(node)) await save(observer);
@@ -112,8 +115,8 @@ function whyNotNow(observer: Observer): string | undefined {
 }
 
 async function order({ runId }: Restart, observer: Observer): Promise<void> {
-  const { node, name, timeoutMs, restarts, context } = observer;
-  if (context.signal?.aborted === true) throw new Interrupted();
+  const { node, name, timeoutMs, context } = observer;
+  if (context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
   context.emit({ type: 'waiting', missing: 1, example: `the command for ${name} runs` });
   const timeout = new AbortController();
@@ -121,7 +124,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
   try {
     await Promise.race([
       new Promise((_, reject) => timeout.signal.addEventListener('abort', reject)),
-      restarts.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal),
+      context.restartNode?.({ id: node.id, ...homeAddressOf(node), runId }, timeout.signal),
     ]);
   } catch (cause) {
     const hint = `If ${name} is down now, start it; see ${observer.checkCommand}.`;
@@ -133,7 +136,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
           hint: `${hint} To wait longer, raise --restart-timeout.`,
         },
       );
-    restarts.pendingRestarts?.remove(node.id);
+    observer.context.pendingRestarts?.remove(node.id);
     throw new TribError('failed', `The command for ${name} failed: ${messageOf(cause)}`, { hint, cause });
   } finally {
     timer.cancel();
@@ -178,7 +181,7 @@ async function untilReady(step: Restart, keysBefore: number, observer: Observer)
     'No further node was restarted. Read its log: a replica needs masterauth, and a version that reads the data of its master.',
   );
   const { id, address, view } = observer.node;
-  observer.restarts.pendingRestarts?.remove(id);
+  observer.context.pendingRestarts?.remove(id);
   if (view !== undefined)
     observer.context.emit({
       type: 'node-restarted',
@@ -197,7 +200,7 @@ function refuseLoss(keysBefore: number, observer: Observer): void {
   const keys = lastingKeys(observer.node);
   if (keys >= keysBefore) return;
   const message = `${observer.name} had ${counted(keysBefore, 'key')} without a time to live before its restart, and has ${keys} now.`;
-  if (keys <= keysBefore / 2 && observer.restarts.allowDataLoss !== true)
+  if (keys <= keysBefore / 2 && observer.context.allowDataLoss !== true)
     throw new TribError('failed', message, {
       hint: 'No further node was restarted. Check that it starts with its own files, and copy them before it saves again. To continue without the keys, add --allow-data-loss.',
     });

@@ -28,7 +28,7 @@ export async function save(observer: Observer): Promise<void> {
   if (reply instanceof ReplyError)
     observer.warn(`${name} refused BGSAVE (${reply.code}), so it keeps only what it saves by itself.`);
   await untilIdle();
-  if (status !== 'err' || observer.restarts.allowDataLoss === true) return;
+  if (status !== 'err' || observer.context.allowDataLoss === true) return;
   throw new TribError('unsafe', `${name} cannot save its data, so it was not restarted.`, {
     hint: 'See its log and its disk. To restart it anyway, add --allow-data-loss.',
   });

@@ -66,7 +66,7 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     ...(strayKeys > 0 && { strayKeys }),
     ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
   });
-  if (context.signal?.aborted === true) throw new Interrupted();
+  if (context.signal.aborted) throw new Interrupted();
   if (names.length > 0 || rejected.size > 0) throw notRestored(names, rejected);
   return written > 0 ? 'done' : 'already';
 }
@@ -120,7 +120,7 @@ class Restoring {
   }
 
   get #ends(): boolean {
-    return this.#context.signal?.aborted === true;
+    return this.#context.signal.aborted;
   }
 
   async #readFiles(): Promise<void> {

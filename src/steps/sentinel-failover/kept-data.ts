@@ -1,7 +1,9 @@
 /** Keeps a master that has lost its data from overwriting the replica that is to replace it, and proves the result. */
+
 import { TribError } from '../../core/errors.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
@@ -11,14 +13,14 @@ const lookForFiles = 'Look for the keys in the files of the servers, and in back
 export class KeptData {
   readonly #watched: WatchedMaster;
   readonly #copies: readonly KeptCopy[];
-  readonly #access: Access;
+  readonly #context: Context;
   readonly #detached: Server[] = [];
 
   /** `copies`: as the plan saw them, which may be long ago. */
-  constructor(watched: WatchedMaster, copies: readonly KeptCopy[], access: Access) {
+  constructor(watched: WatchedMaster, copies: readonly KeptCopy[], context: Context) {
     this.#watched = watched;
     this.#copies = copies;
-    this.#access = access;
+    this.#context = context;
   }
 
   /**
@@ -26,7 +28,7 @@ export class KeptData {
    * promote it. If they do not, they attach it again after their failover-timeout. Throws a TribError if it is too late.
    */
   async protect(): Promise<void> {
-    const { pool, emit } = this.#access;
+    const { pool, emit } = this.#context;
     for (const [replica, copy] of this.#replicas()) {
       if (replica.view?.replicationId !== copy.replicationId) continue;
       const { host, port } = replica.address;
@@ -36,7 +38,7 @@ export class KeptData {
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         const message = `trib could not stop ${nameOf(replica)} from copying its master: ${error.message}`;
-        emit({ type: 'note', severity: 'warning', message });
+        emit(warning(message));
       }
     }
     await this.refuseOverwritten();
@@ -45,7 +47,7 @@ export class KeptData {
   /** Before the promotion. Throws a TribError. */
   async refuseOverwritten(): Promise<void> {
     for (const [replica, copy] of this.#replicas()) {
-      const { replicationId, keyCount, loading } = await askServer(this.#access.pool, replica);
+      const { replicationId, keyCount, loading } = await askServer(this.#context.pool, replica);
       if (replicationId === copy.replicationId && !loading) continue;
       throw new TribError(
         'failed',
@@ -76,7 +78,7 @@ export class KeptData {
     for (const replica of this.#detached) {
       const { host, port } = replica.address;
       const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: redis-cli -h ${host} -p ${port} save`;
-      this.#access.emit({ type: 'note', severity: 'warning', message });
+      this.#context.emit(warning(message));
     }
   }
 

@@ -1,4 +1,5 @@
 /** Orders a Sentinel to fail over, and follows that until a replica is promoted or none can be any more. */
+
 import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
@@ -9,6 +10,7 @@ import { sameAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceFlags, parseInstances } from '../../protocol/text/sentinel.ts';
 import { hasNoGoodReplica } from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 
@@ -184,7 +186,7 @@ export class FailoverOrder {
     const { leader } = this.#sentinels;
     const { host, port } = leader.address;
     const message = `failover-timeout of ${nameOf(leader)} was not restored: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`;
-    this.#context.emit({ type: 'note', severity: 'warning', message });
+    this.#context.emit(warning(message));
   }
 
   /** Returns the failure, if any. */

@@ -10,7 +10,8 @@ import { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
-import type { Access, StepContext } from '../../runtime/context.ts';
+import type { Context, StepContext } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 import { catchUpMs } from '../../survey/write-states.ts';
@@ -38,73 +39,72 @@ export interface PromotionRequest {
 export async function promote(
   watched: WatchedMaster,
   { contenders, candidates, sentinels, force }: PromotionRequest,
-  access: StepContext,
+  context: StepContext,
 ): Promise<Address> {
   const { master } = watched;
-  const { pool, emit } = access;
+  const { pool, emit } = context;
   // A pause of all commands would stop the Sentinels too.
   const pauses = !force && master.view !== undefined && pausesWritesAlone(versionFrom(master.view));
-  const pause = pauses ? new WritePause(pool.at(master), access) : undefined;
+  const pause = pauses ? new WritePause(pool.at(master), context) : undefined;
   await pause?.begin();
   let lastOffset: number | undefined;
   let successor: Server;
   let wasPaused: boolean;
   try {
-    if (pauses) lastOffset = await untilCaughtUp(master, contenders, access);
+    if (pauses) lastOffset = await untilCaughtUp(master, contenders, context);
     pause?.prolong();
-    const order = new FailoverOrder(watched, sentinels, access);
+    const order = new FailoverOrder(watched, sentinels, context);
     await order.give(force);
     const promoted = await order.untilPromoted(candidates);
     if (promoted === undefined)
       throw stillUnderWay(watched, sentinels.leader, (await pause?.leave()) === true);
     successor = promoted;
-    const isDemoted = master.view !== undefined && (await demote(master, successor, force, access));
+    const isDemoted = master.view !== undefined && (await demote(master, successor, force, context));
     wasPaused = pause?.holds === true;
-    if (isDemoted) await rewriteConfig(master, 'its role as the master', access);
+    if (isDemoted) await rewriteConfig(master, 'its role as the master', context);
     // Closed connections make clients ask for the new master.
-    if (isDemoted) await disconnectClients(pool.at(master), access);
+    if (isDemoted) await disconnectClients(pool.at(master), context);
   } finally {
     await pause?.end();
   }
   if (master.view === undefined) return successor.address;
 
   const doubt = `Writes to ${nameOf(master)} during the failover may be lost`;
-  if (force) emit({ type: 'note', severity: 'warning', message: `${doubt}: --force does not pause them.` });
-  else if (!pauses)
-    emit({ type: 'note', severity: 'warning', message: `${doubt}: pausing them takes Redis 6.2.` });
+  if (force) emit(warning(`${doubt}: --force does not pause them.`));
+  else if (!pauses) emit(warning(`${doubt}: pausing them takes Redis 6.2.`));
   else if (!wasPaused)
     throw new TribError(
       'failed',
       `${nameOf(successor)} was promoted. ${doubt}: their pause ended before the failover did.`,
     );
   if (lastOffset !== undefined && !contenders.includes(successor))
-    await refuseGap(successor, lastOffset, access);
+    await refuseGap(successor, lastOffset, context);
   return successor.address;
 }
 
 /** Does what the Sentinels would do ten seconds later. Returns false if that fails with `force`. */
-async function demote(master: Server, successor: Server, force: boolean, access: Access): Promise<boolean> {
+async function demote(master: Server, successor: Server, force: boolean, context: Context): Promise<boolean> {
   const { host, port } = successor.address;
-  const client = access.pool.at(master);
+  const client = context.pool.at(master);
   try {
     await client.demand(['REPLICAOF', host, port], { repeatable: true });
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
-    await disconnectClients(client, access);
+    await disconnectClients(client, context);
     const message = `${nameOf(successor)} was promoted, but ${nameOf(master)} is still a master. Writes that it accepts until the Sentinels make it a replica are lost. ${cause.message}`;
     if (!force)
       throw new TribError('failed', message, {
         cause,
         hint: `To end that at once, run REPLICAOF ${host} ${port} on it.`,
       });
-    access.emit({ type: 'note', severity: 'warning', message });
+    context.emit(warning(message));
     return false;
   }
   return true;
 }
 
 /** For a replica that trib did not wait for. */
-async function refuseGap(successor: Server, lastOffset: number, { pool }: Access): Promise<void> {
+async function refuseGap(successor: Server, lastOffset: number, { pool }: Context): Promise<void> {
   const reply = await pool.at(successor).demand(['INFO', 'replication'], { repeatable: true });
   const lacking = lastOffset + 1 - (infoNumber(parseInfo(String(reply)), 'second_repl_offset') ?? 0);
   if (lacking > 0)
@@ -118,7 +118,7 @@ async function refuseGap(successor: Server, lastOffset: number, { pool }: Access
 async function untilCaughtUp(
   master: Server,
   candidates: readonly Server[],
-  { pool, clock }: Access,
+  { pool, clock }: Context,
 ): Promise<number> {
   const { offset: goal, replicationId } = await askServer(pool, master);
   if (goal === undefined)

@@ -7,6 +7,7 @@ import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { Conflict } from '../../runtime/conflict.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.ts';
@@ -47,7 +48,7 @@ export async function sentinelFailover(
   try {
     await kept.protect();
     if (chosen !== undefined && !(await prefer(chosen, { name, candidates, sentinel }, settings, context))) {
-      emit({ type: 'note', severity: 'note', message: 'Nothing was promoted.' });
+      emit(note('Nothing was promoted.'));
       return step;
     }
     await kept.refuseOverwritten();
@@ -67,11 +68,11 @@ export async function sentinelFailover(
         'failed',
         `The Sentinels promoted ${formatAddress(successor)} instead of ${nameOf(chosen)}.`,
       );
-    emit({
-      type: 'note',
-      severity: 'note',
-      message: `${formatAddress(successor)} is the master of ${name} now.${force ? ` It has ${counted(keysOf(master), 'key')}.` : ''}`,
-    });
+    emit(
+      note(
+        `${formatAddress(successor)} is the master of ${name} now.${force ? ` It has ${counted(keysOf(master), 'key')}.` : ''}`,
+      ),
+    );
   } finally {
     if (!isPromoted) kept.warnOfDetached();
     isRestored = await settings.restore();
@@ -129,7 +130,7 @@ async function settledMaster(
     const awaited = watched.replicas.filter(isBroken);
     if (awaited.length === 0) return `a failover of ${name} is in progress`;
     const message = `${namesOf(awaited)} is not connected to the new master. ${nameOf(leader.sentinel)} waits up to ${leader.view.failoverTimeoutMs / 1000} s for that, and no other failover can be ordered meanwhile.`;
-    emit({ type: 'note', severity: 'warning', message });
+    emit(warning(message));
     return watched.master;
   } catch (error) {
     if (isPassingFailure(error) || (error instanceof TribError && error.code === 'connect'))

@@ -1,10 +1,12 @@
 /** Changes settings of servers that Sentinels watch for a short time, and restores them. */
+
 import { ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { restoreDirective, setDirective } from '../../runtime/temporary-settings.ts';
 
 interface Change {
@@ -14,25 +16,25 @@ interface Change {
 }
 
 export class ServerSettings {
-  readonly #access: Access;
+  readonly #context: Context;
   readonly #changes: Change[] = [];
 
-  constructor(access: Access) {
-    this.#access = access;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   /** Throws a TribError. */
   async set(server: Peer, name: string, before: string, value: string): Promise<void> {
     this.#changes.push({ server, name, before });
-    await setDirective(server, name, value, this.#access);
+    await setDirective(server, name, value, this.#context);
   }
 
   /** Warns of each setting that could not be restored, and then returns false. */
   async restore(): Promise<boolean> {
     const restoring = this.#changes.splice(0).map(async ({ server, name, before }) => {
-      if (!(await restoreDirective(server, name, before, this.#access))) return false;
+      if (!(await restoreDirective(server, name, before, this.#context))) return false;
       // Sentinels save the configuration during a failover.
-      await rewriteConfig(server, `the changed ${name}`, this.#access);
+      await rewriteConfig(server, `the changed ${name}`, this.#context);
       return true;
     });
     return !(await Promise.all(restoring)).includes(false);
@@ -40,13 +42,13 @@ export class ServerSettings {
 }
 
 /** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
-export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Access): Promise<void> {
+export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Context): Promise<void> {
   try {
     await pool.at(server).call(['CONFIG', 'REWRITE'], { repeatable: true });
   } catch (error) {
     if (!(error instanceof TribError || error instanceof ReplyError)) throw error;
     if (hasNoConfigFile(error.message)) return;
     const message = `The configuration file of ${formatAddress(server.address)} may still have ${outdated}, because CONFIG REWRITE failed: ${error.message}`;
-    emit({ type: 'note', severity: 'warning', message });
+    emit(warning(message));
   }
 }

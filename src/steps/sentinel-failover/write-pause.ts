@@ -1,8 +1,10 @@
 /** Pauses the writes of a master in short spans, so that a crash of trib does not leave it paused. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Timer } from '../../core/clock.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { note } from '../../runtime/events.ts';
 import { nameOf } from '../../sentinel/group.ts';
 
 /** Sentinels send PUBLISH to the master, which waits like a write, so after a long pause they take it for down. */
@@ -13,33 +15,33 @@ export const lastSpanMs = 300_000;
 
 export class WritePause {
   readonly #client: NodeClient;
-  readonly #access: Access;
+  readonly #context: Context;
   /** Monotonic time until which no write has passed or will. */
   #untilMs = Number.POSITIVE_INFINITY;
   #isLeft = false;
   #renewal: Timer | undefined;
   #renewing: Promise<unknown> = Promise.resolve();
 
-  constructor(client: NodeClient, access: Access) {
+  constructor(client: NodeClient, context: Context) {
     this.#client = client;
-    this.#access = access;
+    this.#context = context;
   }
 
   /** True if it has had no gap so far. */
   get holds(): boolean {
-    return this.#access.clock.monotonicMs() < this.#untilMs;
+    return this.#context.clock.monotonicMs() < this.#untilMs;
   }
 
   /** Throws a TribError. */
   async begin(): Promise<void> {
-    const sentMs = this.#access.clock.monotonicMs();
+    const sentMs = this.#context.clock.monotonicMs();
     await this.#client.demand(['CLIENT', 'PAUSE', spanMs, 'WRITE'], { repeatable: true });
     if (this.holds) this.#untilMs = sentMs + spanMs;
   }
 
   /** For as long as a failover can promote a replica: it would lack every later write. */
   prolong(): void {
-    this.#renewal = this.#access.clock.every(renewEveryMs, () => {
+    this.#renewal = this.#context.clock.every(renewEveryMs, () => {
       this.#renewing = this.begin().catch(ifFailed(null));
     });
   }
@@ -58,6 +60,6 @@ export class WritePause {
     if ((await this.#client.call(['CLIENT', 'UNPAUSE'], { repeatable: true }).catch(ifFailed(null))) !== null)
       return;
     const message = `${nameOf(this.#client)} did not accept CLIENT UNPAUSE, so its writes may wait for up to ${spanMs / 1000} s.`;
-    this.#access.emit({ type: 'note', severity: 'note', message });
+    this.#context.emit(note(message));
   }
 }

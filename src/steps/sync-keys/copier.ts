@@ -165,7 +165,7 @@ export class Copier {
   }
 
   #beginWrite(): void {
-    if (this.#context.signal?.aborted === true) throw new Interrupted();
+    if (this.#context.signal.aborted) throw new Interrupted();
     this.hasWritten = true;
     this.#parts.beforeWrite();
   }

@@ -2,12 +2,14 @@
  * Ends a sync without losing an acknowledged write: pauses the writes of the source, catches up, makes the source
  * refuse writes, and catches up once more, since a failover or a timeout can end a pause unnoticed.
  */
+
 import { within } from '../../core/clock.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -32,7 +34,7 @@ export async function cutOver(
 ): Promise<number> {
   const { source, target } = syncer.ends;
   const lock = new SourceLock(source);
-  const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  const warn = (message: string): void => emit(warning(message));
   const endPause = async (): Promise<void> => {
     for (const { node, reason } of await lock.endPause())
       warn(

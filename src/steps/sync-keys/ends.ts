@@ -3,7 +3,7 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { DataSet } from '../../transfer/live/data-set.ts';
@@ -28,11 +28,11 @@ export interface SourceAddress {
 /** The caller closes it. Throws a TribError. */
 export function openSource(
   { source, fromMaster }: SourceAddress,
-  access: Access,
+  context: Context,
   fromDb = 0,
 ): Promise<DataSet> {
-  const pool = poolOfSource(access.pool, access);
-  return openDataSet(source, access, pool, fromMaster, fromDb).catch((cause: unknown) => {
+  const pool = poolOfSource(context.pool, context);
+  return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
     // The hints of a connection name the flags of the target.
     const hint = cause.hint
@@ -40,7 +40,7 @@ export function openSource(
       .replaceAll(/--(?=(?:pass|user|tls|cacert|cacertdir|cert|key|sni|insecure|proxy)\b)/g, '--from-');
     const lacksProxy =
       cause.code === 'connect' &&
-      access.pool.options.proxy &&
+      context.pool.options.proxy &&
       !pool.options.proxy &&
       !hint.includes('-proxy');
     const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
@@ -51,8 +51,8 @@ export function openSource(
 /** Waits for a failover in progress. The caller closes it. Throws a TribError. */
 export async function openDataSet(
   seeds: readonly Address[],
-  access: Access,
-  pool: ClientPool = access.pool,
+  context: Context,
+  pool: ClientPool = context.pool,
   masterName?: string,
   fromDb = 0,
 ): Promise<DataSet> {
@@ -61,7 +61,7 @@ export async function openDataSet(
     // Waiting cures a failover, but not a missing route.
     const look = (): Promise<unknown> =>
       data.look().catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
-    const result = await patiently(access, seeds[0] as Address, look);
+    const result = await patiently(context, seeds[0] as Address, look);
     if (result instanceof OnlyBalancer) throw result;
     return data;
   } catch (error) {
@@ -73,15 +73,15 @@ export async function openDataSet(
 /** Throws a TribError ("unsafe") if both ends are the same, "usage" if the source lacks the chosen database. */
 export async function withEnds<T>(
   request: SourceAddress & { readonly target: readonly Address[]; readonly scope: Scope },
-  access: Access,
+  context: Context,
   use: (ends: Ends) => Promise<T>,
 ): Promise<T> {
-  const source = await openSource(request, access, request.scope.selection.fromDb);
+  const source = await openSource(request, context, request.scope.selection.fromDb);
   let target: DataSet | undefined;
   try {
-    target = await openDataSet(request.target, access);
+    target = await openDataSet(request.target, context);
     refuseSame(source, target);
-    await refuseLackingDatabase(source, access);
+    await refuseLackingDatabase(source, context);
     return await use({ source, target, scope: request.scope });
   } finally {
     source.close();
@@ -102,10 +102,10 @@ function refuseSame(source: DataSet, target: DataSet): void {
   );
 }
 
-async function refuseLackingDatabase(source: DataSet, access: Access): Promise<void> {
+async function refuseLackingDatabase(source: DataSet, context: Context): Promise<void> {
   const { fromDb, pool, shards } = source;
   if (fromDb === 0 || source.databases.includes(0)) return;
-  const lacking = await patiently(access, shards[0]?.address as Address, async (isRepeated) => {
+  const lacking = await patiently(context, shards[0]?.address as Address, async (isRepeated) => {
     const [shard] = isRepeated ? await source.look() : shards;
     return shard && (await lackingDatabases(pool.at(shard), [fromDb])).length > 0 ? shard : undefined;
   });

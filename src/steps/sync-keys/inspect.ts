@@ -3,7 +3,8 @@
 import { counted } from '../../core/counted.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -42,9 +43,9 @@ const nearlyEmpty = 0.1;
  * True if the earlier sync can continue; false if `replaceTarget` gives up keys of the target, which a warning has
  * named. Changes nothing. Throws a TribError ("unsafe"), or Interrupted.
  */
-export async function inspect(inspection: Inspection, access: Access): Promise<boolean> {
+export async function inspect(inspection: Inspection, context: Context): Promise<boolean> {
   const { request, checkpoint, admission } = inspection;
-  const { losses, keys, hasLedger } = await compare(inspection, access);
+  const { losses, keys, hasLedger } = await compare(inspection, context);
   if (admission.start === 'continued') return true;
   const isContinued = losses.isEmpty && admission.saved !== undefined;
   const objection = request.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
@@ -62,7 +63,7 @@ export async function inspect(inspection: Inspection, access: Access): Promise<b
       objection,
       'Nothing was changed. Check the direction, the patterns, and that the source still has its data. To delete these keys, add --allow-data-loss.',
     );
-  if (!losses.isEmpty) access.emit({ type: 'note', severity: 'warning', message: losses.warning });
+  if (!losses.isEmpty) context.emit(warning(losses.warning));
   return isContinued;
 }
 
@@ -86,7 +87,7 @@ function isNeverCopied(key: KeyName, { opposite }: Checkpoint): boolean {
   return !isCopied || scope.selection.fromDb !== undefined || !scope.has(key);
 }
 
-async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, access: Access) {
+async function compare({ request, ends, checkpoint, admission, onKeys }: Inspection, context: Context) {
   const { target } = ends;
   const { saved, final } = admission;
   const node = target.shards[0]?.address as Address;
@@ -125,9 +126,9 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     if (isRepeated) await look();
     return comparison.advance(use);
   };
-  await patiently(access, node, () => look().then(count));
-  while (await patiently(access, node, advance));
-  await patiently(access, node, async () => {
+  await patiently(context, node, () => look().then(count));
+  while (await patiently(context, node, advance));
+  await patiently(context, node, async () => {
     await look();
     await count();
     await judge.finish();

@@ -5,7 +5,8 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { warning } from '../../runtime/events.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
 import { type FoundServer, findServer } from '../../survey/addresses.ts';
@@ -34,27 +35,27 @@ interface Found {
 }
 
 /** Throws a TribError if no node answers. */
-export async function releaseNodes(address: SourceAddress, access: Access): Promise<Released> {
-  const { pool, nodes, names, failures } = await findNodes(address, access);
+export async function releaseNodes(address: SourceAddress, context: Context): Promise<Released> {
+  const { pool, nodes, names, failures } = await findNodes(address, context);
   try {
     const release = new Release(false);
     const failed = await Promise.all(
       nodes.map((node) => failureOf(node.address, () => release.on(pool.at(node, 'lock')), pool.clock)),
     );
-    for (const message of await release.save()) access.emit({ type: 'note', severity: 'warning', message });
+    for (const message of await release.save()) context.emit(warning(message));
     return { nodes: release.count, failures: [...failures, ...reasonsOf(failed)], names };
   } finally {
     pool.close();
   }
 }
 
-async function findNodes(address: SourceAddress, access: Access): Promise<Found> {
+async function findNodes(address: SourceAddress, context: Context): Promise<Found> {
   try {
-    const { pool, layout } = await openSource(address, { ...access, joinTimeoutMs: 0 });
+    const { pool, layout } = await openSource(address, { ...context, joinTimeoutMs: 0 });
     return { pool, nodes: layout.nodes, names: layout.names, failures: [] };
   } catch (error) {
     if (!isTemporary(error)) throw error;
-    const pool = poolOfSource(access.pool, access);
+    const pool = poolOfSource(context.pool, context);
     try {
       return await withoutMaster(pool, address, error);
     } catch (other) {

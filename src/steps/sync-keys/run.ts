@@ -9,6 +9,7 @@ import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { admit, continuing } from './admit.ts';
@@ -105,12 +106,7 @@ class Sync {
     try {
       await this.#takeOver();
       // An earlier run was killed while it locked the source, so nobody was told to switch.
-      if (syncer.cutover === 'begun')
-        emit({
-          type: 'note',
-          severity: 'warning',
-          message: await giveUp(new SourceLock(syncer.ends.source), syncer),
-        });
+      if (syncer.cutover === 'begun') emit(warning(await giveUp(new SourceLock(syncer.ends.source), syncer)));
       await this.#copy();
       if (this.#step.until === 'stopped') await this.#follow();
       syncer.obstacles.refuse();
@@ -140,7 +136,7 @@ class Sync {
     const { refusal } = this.#watch;
     if (refusal !== undefined) {
       const message = `trib cannot watch the target for writes of others, so it compares keys instead, which is slower and can miss the last moments. ${refusal}`;
-      emit({ type: 'note', severity: 'warning', message });
+      emit(warning(message));
     }
     this.#isInspecting = needsInspection(this.#inspection.admission);
     if (this.#isInspecting) this.#report();
@@ -148,8 +144,7 @@ class Sync {
     this.#isInspecting = false;
     this.#isContinued = taken.isContinued;
     this.#syncer.begin(taken, this.#watch);
-    if (taken.isContinued && this.#step.readsStream)
-      emit({ type: 'note', severity: 'note', message: continuing });
+    if (taken.isContinued && this.#step.readsStream) emit(note(continuing));
   }
 
   /** Success must not be reported over the writes of others. */

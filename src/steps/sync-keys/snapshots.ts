@@ -15,6 +15,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { StepContext } from '../../runtime/context.ts';
+import { note } from '../../runtime/events.ts';
 import { maxDumpBytes } from '../../transfer/live/read-keys.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -113,7 +114,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
     const reason = messageOf(error).replace(/\.$/, '');
     const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node.address)}: ${reason}.`;
-    if (signal?.aborted !== true) emit({ type: 'note', severity: 'note', message });
+    if (signal?.aborted !== true) emit(note(message));
     yield undefined;
   } finally {
     snapshot?.close();

@@ -15,6 +15,7 @@ import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { allSlots } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -251,7 +252,7 @@ export class Syncer {
       });
       await copier.finish();
       await this.#target.confirm(copier.hasWritten || copiesFunctions);
-      if (context.signal?.aborted === true) throw new Interrupted();
+      if (context.signal.aborted) throw new Interrupted();
     } catch (error) {
       // No write of this round may arrive during the next one.
       copier.dropUnsent();
@@ -362,7 +363,7 @@ export class Syncer {
     this.syncedMs = never;
     this.#rescan(slots, slots, never);
     const message = `${reason}. Copying ${counted(slots.size, 'slot')} again.`;
-    if (reason !== undefined) this.#context.emit({ type: 'note', severity: 'note', message });
+    if (reason !== undefined) this.#context.emit(note(message));
   }
 
   #rescan(copy: SlotSet, sweep: SlotSet, sinceMs: number): void {
@@ -408,7 +409,7 @@ export class Syncer {
   }
 
   #warn(message: string): void {
-    if (!this.#warnings.has(message)) this.#context.emit({ type: 'note', severity: 'warning', message });
+    if (!this.#warnings.has(message)) this.#context.emit(warning(message));
     this.#warnings.add(message);
   }
 }

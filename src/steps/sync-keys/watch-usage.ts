@@ -1,15 +1,17 @@
 /** Tells the operator whether the applications of a single server will work on a cluster. */
+
 import { pollFor } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import type { SourceUsage } from '../../plan/reports.ts';
-import type { Access } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
+import { note, warning } from '../../runtime/events.ts';
 import { isTemporary } from '../../transfer/live/patiently.ts';
 import type { Ends } from './ends.ts';
 import { type FeedListener, Feeds } from './feeds.ts';
 import { type SavedUsage, TRANSACTION, Usage } from './usage.ts';
 
-type Emit = Access['emit'];
+type Emit = Context['emit'];
 
 export const defaultWatchMs = 3000;
 const pauseMs = 50;
@@ -31,7 +33,7 @@ export function followUsage(ends: Ends, saved: SavedUsage | undefined, emit: Emi
 export async function watchUsage(
   ends: Ends,
   watchMs: number,
-  { clock, emit, signal }: Access,
+  { clock, emit, signal }: Context,
 ): Promise<void> {
   const usage = usageOf(ends);
   if (usage === undefined || watchMs <= 0) return;
@@ -41,10 +43,9 @@ export async function watchUsage(
   };
   const feeds = new Feeds(ends.source, [], listener, true);
   const time = formatDuration(watchMs);
-  const note = (message: string): void => emit({ type: 'note', severity: 'note', message });
   try {
     await feeds.catchUp();
-    note(`Watching the writes of the source for ${time}.`);
+    emit(note(`Watching the writes of the source for ${time}.`));
     await pollFor(
       clock,
       { timeoutMs: watchMs, pauseMs, longestPauseMs: pauseMs },
@@ -55,7 +56,7 @@ export async function watchUsage(
   } catch (error) {
     if (!isTemporary(error)) throw error;
     const message = `trib could not watch the writes of the source. ${error.message}`;
-    return emit({ type: 'note', severity: 'warning', message });
+    return emit(warning(message));
   } finally {
     feeds.close();
   }
@@ -63,22 +64,28 @@ export async function watchUsage(
   emit({ type: 'usage-seen', ...usage.report });
   warnOfUsage(usage.report, `Within ${time}`, emit);
   if (usage.unplaced > 0)
-    note(
-      `trib could not check ${counted(usage.unplaced, 'write')}, since the source did not say to which database they went.`,
+    emit(
+      note(
+        `trib could not check ${counted(usage.unplaced, 'write')}, since the source did not say to which database they went.`,
+      ),
     );
   else if (writes === 0)
-    note(
-      'There was no write to these keys, so it is unknown whether your applications will work on a cluster.',
+    emit(
+      note(
+        'There was no write to these keys, so it is unknown whether your applications will work on a cluster.',
+      ),
     );
   else if (crossSlot.length + databases.length === 0)
-    note(
-      `trib saw ${counted(writes, 'write')}, and none that a cluster would refuse. It cannot see reads, such as MGET.`,
+    emit(
+      note(
+        `trib saw ${counted(writes, 'write')}, and none that a cluster would refuse. It cannot see reads, such as MGET.`,
+      ),
     );
 }
 
 /** Says nothing without findings. `when` starts a sentence. */
 export function warnOfUsage({ crossSlot, databases }: SourceUsage, when: string, emit: Emit): void {
-  const warn = (message: string): void => emit({ type: 'note', severity: 'warning', message });
+  const warn = (message: string): void => emit(warning(message));
   const commands = crossSlot.map(({ command, count, keys }) => {
     const what =
       command === TRANSACTION

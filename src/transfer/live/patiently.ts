@@ -1,7 +1,7 @@
 /** Repeats work that failed because a master was unavailable. */
 import { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type Access, Interrupted } from '../../runtime/context.ts';
+import { type Context, Interrupted } from '../../runtime/context.ts';
 import { ReplicasBehind } from '../../runtime/guards/stops.ts';
 import { Patience } from '../migrate/patience.ts';
 
@@ -15,7 +15,7 @@ export function isTemporary(error: unknown): error is TribError {
 
 /** Throws the last error after `joinTimeoutMs`, any other error at once, and Interrupted. `node` is for the event. */
 export async function patiently<T>(
-  { clock, emit, signal, joinTimeoutMs }: Access,
+  { clock, emit, signal, joinTimeoutMs }: Context,
   node: Address,
   work: (isRepeated: boolean) => Promise<T>,
 ): Promise<T> {

@@ -90,7 +90,7 @@ export class KeySender {
       left = round.again;
       if (left.length === 0 || this.#isStopped) return;
       if (round.reason === '' && rounds === 0) continue;
-      if (round.reason !== '' && this.#context.signal?.aborted === true) throw new Interrupted();
+      if (round.reason !== '' && this.#context.signal.aborted) throw new Interrupted();
       if (patience.isOver()) throw gaveUp(patience.waitedMs, round.reason);
       if (round.node !== undefined)
         this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });

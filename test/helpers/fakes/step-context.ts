@@ -6,16 +6,24 @@ import { seededRandom } from '../../../src/core/random.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
 import type { StepContext } from '../../../src/runtime/context.ts';
 import { Guards } from '../../../src/runtime/guards/guards.ts';
+import { Job } from '../../../src/runtime/jobs/job.ts';
+import { Pace } from '../../../src/runtime/pace.ts';
 
 /** The guards are real, and no master fails over. */
 export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {
-  const guards = new Guards(pool, { mayEvict: () => false, keysFor: () => 0, random: seededRandom(1) });
+  const random = seededRandom(1);
+  const jobId = 'test';
+  const guards = new Guards(pool, { mayEvict: () => false, keysFor: () => 0, random });
   onTestFinished(() => guards.close());
   return {
     pool,
     clock: pool.clock,
     emit: () => {},
-    signal: undefined,
+    signal: new AbortController().signal,
+    random,
+    jobId,
+    job: new Job({ pool, clock: pool.clock, jobId }, new Pace(undefined, pool.clock)),
+    elapsedMs: () => 0,
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 2000,
     guards,

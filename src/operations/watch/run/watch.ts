@@ -148,9 +148,9 @@ class Watcher {
   }
 
   async #check(topology: Topology): Promise<Finding[]> {
-    const tools = { pool: this.#pool, clock: this.#clock };
-    const findings = await confirmedFindings(tools, topology, this.#seeds);
-    const moving = SlotSet.fromRanges((await movingSlots(tools, topology)).flatMap(({ slots }) => slots));
+    const context = { pool: this.#pool, clock: this.#clock };
+    const findings = await confirmedFindings(context, topology, this.#seeds);
+    const moving = SlotSet.fromRanges((await movingSlots(context, topology)).flatMap(({ slots }) => slots));
     const open = openSlotsIn(topology).flatMap(({ slots }) => slots);
     this.#idleSlots = new SlotSet(open.filter((slot) => !moving.has(slot)));
     return findings;

@@ -1,0 +1,100 @@
+/** Runs an operation with its own context, and ends it properly however its caller stops. */
+import type { Topology } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { systemRandom } from '../core/random.ts';
+import { Channel } from '../runtime/channel.ts';
+import { type Context, defaultJoinTimeoutMs } from '../runtime/context.ts';
+import type { TribEvent } from '../runtime/events.ts';
+import { Job } from '../runtime/jobs/job.ts';
+import { nameJobsIn } from '../runtime/jobs/refuse-beside-jobs.ts';
+import { openPool } from '../runtime/open-pool.ts';
+import type { OperationOptions } from '../runtime/options.ts';
+import { Pace } from '../runtime/pace.ts';
+
+/**
+ * The operation continues after a `yield` only when its caller has handled the event; `context.emit` does not wait.
+ *
+ * A caller that leaves its loop interrupts the operation as Ctrl-C does: before the first change it ends at once;
+ * later, the caller waits until the work in progress is finished and verified.
+ */
+export async function* withContext<Options extends OperationOptions>(
+  options: Options,
+  operation: (context: Context & Options) => AsyncGenerator<TribEvent, void>,
+): AsyncGenerator<TribEvent, void> {
+  refuseWrongLoad(options);
+  const left = new AbortController();
+  const channel = new Channel<TribEvent>();
+  const context = openContext(options, channel.emit, left.signal);
+  const { job, pool } = context;
+  const events = withEmitted(operation(context), channel);
+  let topology: Topology | undefined;
+  let hasBegun = false;
+  try {
+    for (let next = await events.next(); next.done !== true; next = await events.next()) {
+      const event = next.value;
+      if ('topology' in event) topology = event.topology;
+      hasBegun ||= job.isAnnounced || event.type === 'file-started';
+      job.saw(event);
+      yield event;
+    }
+  } catch (error) {
+    throw hasBegun || topology === undefined ? error : await nameJobsIn(error, context, topology);
+  } finally {
+    left.abort();
+    try {
+      if (hasBegun) for await (const event of events) job.saw(event);
+    } finally {
+      job.close();
+      pool.close();
+      await events.return();
+    }
+  }
+}
+
+/** Adds the emitted events to those that an operation yields. Nothing follows a "finished" event. */
+async function* withEmitted(
+  events: AsyncGenerator<TribEvent, void>,
+  channel: Channel<TribEvent>,
+): AsyncGenerator<TribEvent, void> {
+  try {
+    for (let isOver = false; ; ) {
+      const next: IteratorResult<TribEvent, void> = isOver
+        ? await events.next()
+        : yield* channel.until(events.next());
+      if (next.done === true) return;
+      isOver ||= next.value.type === 'finished';
+      yield next.value;
+    }
+  } finally {
+    await events.return();
+  }
+}
+
+function refuseWrongLoad({ maxLoadPercent: percent = 100 }: OperationOptions): void {
+  if (!Number.isInteger(percent) || percent < 1 || percent > 100)
+    throw new TribError('usage', `maxLoadPercent takes a whole number from 1 to 100, not ${percent}.`);
+}
+
+function openContext<Options extends OperationOptions>(
+  options: Options,
+  emit: Context['emit'],
+  left: AbortSignal,
+): Context & Options {
+  const pool = openPool(options);
+  const { clock } = pool;
+  const {
+    random = systemRandom,
+    pace = new Pace(undefined, clock),
+    joinTimeoutMs = defaultJoinTimeoutMs,
+  } = options;
+  pace.onChange = () => emit({ type: 'paced', ...pace.limits });
+  pace.throttle.onChange = () =>
+    emit({ type: 'giving-way', nodes: pace.throttle.givesWayOn, maxLoadPercent: pace.limits.maxLoadPercent });
+  // The ID is no secret, and `random.hex` would load the crypto module for every command.
+  const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
+  const job = new Job({ pool, clock, jobId }, pace);
+  const signal = options.signal === undefined ? left : AbortSignal.any([left, options.signal]);
+  const startMs = clock.monotonicMs();
+  const elapsedMs = (): number => clock.monotonicMs() - startMs;
+  return { ...options, pool, clock, random, pace, job, jobId, signal, joinTimeoutMs, emit, elapsedMs };
+}
