@@ -22,9 +22,9 @@ export class Asker {
     return this.#session.canAsk;
   }
 
-  /** True only for "yes". `flag` is the flag that skips the question. */
-  async confirm(question: string, flag: string): Promise<boolean> {
-    if (!this.onTerminal) return (await this.line(question, flag)) === 'yes';
+  /** True only for "yes". */
+  async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
+    if (!this.onTerminal) return (await this.line(onPipe, '--yes')) === 'yes';
     const { inquirer } = await import('./inquirer.ts');
     const { answer } = await inquirer.prompt([
       { type: 'confirm', name: 'answer', message: question, default: false },

@@ -1,8 +1,13 @@
 /** Flags that several commands share, and parsers for their values. */
+
 import { boolean, custom, string } from '@oclif/core/flags';
+import type { InferredFlags } from '@oclif/core/interfaces';
 import { formatDuration, parseDuration } from '../core/duration.ts';
 import { TribError } from '../core/errors.ts';
 import { defaultMaxLoadPercent } from '../plan/plan.ts';
+
+/** The values of a set of flags. oclif's type has --json whether the set has it or not. */
+export type FlagsOf<Flags> = Pick<InferredFlags<Flags>, keyof Flags & keyof InferredFlags<Flags>>;
 
 /** A whole number within bounds. Throws a TribError ("usage"). */
 export const wholeNumber = custom<number, { min: number; max: number }>({
@@ -62,7 +67,7 @@ function durationMs(flag: string, input: string, bareUnit: 'ms' | 's', minMs: nu
   throw new TribError('usage', `--${flag} takes a duration ${bounds}, not "${input}".`);
 }
 
-/** For every command that changes a cluster; change.ts reads them. */
+/** For every command that changes a cluster. */
 export const changeFlags = {
   yes: boolean({ char: 'y', summary: 'Skip confirmation.' }),
   'dry-run': boolean({ summary: 'Show the plan without changing anything.' }),
@@ -105,7 +110,7 @@ export const loadFlags = {
   }),
 };
 
-/** For commands that write keys to masters; change.ts reads them. */
+/** For commands that write keys to masters. */
 export const guardFlags = {
   ...loadFlags,
   ...evictionFlags,
@@ -137,3 +142,21 @@ export const waitForNodesFlags = {
     max: 86_400,
   }),
 };
+
+/** A command has those of these flags that affect it. */
+export type ChangeFlags = Partial<
+  FlagsOf<typeof planFlags & typeof guardFlags & typeof dataLossFlags & typeof waitForNodesFlags>
+>;
+
+export function changeOptionsOf(flags: ChangeFlags) {
+  return {
+    dryRun: flags['dry-run'] ?? false,
+    joinTimeoutMs: flags['join-timeout'],
+    maxLoadPercent: flags['max-load'],
+    allowEviction: flags['allow-eviction'],
+    replicaTimeoutMs: flags['replica-timeout'],
+    ignoreLaggingReplicas: flags['ignore-lagging-replicas'],
+    allowDataLoss: flags['allow-data-loss'],
+    waitForNodesMs: flags['wait-for-nodes'] && Math.round(flags['wait-for-nodes'] * 1000),
+  };
+}

@@ -5,7 +5,7 @@
 import type { Command } from '@oclif/core/command';
 import type { Config } from '@oclif/core/config';
 import { exitCodes, TribError } from '../core/errors.ts';
-import { givenPasswords } from './base-command.ts';
+import { givenPasswords } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';

@@ -1,26 +1,12 @@
 /** Flags that control how keys are moved, for every command that moves slots. */
+
 import { boolean, option } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
-import {
-  type BigKeys,
-  bigKeysPolicies,
-  defaultMoveOptions,
-  type Engine,
-  engines,
-  type MoveOptions,
-} from '../plan/plan.ts';
+import { bigKeysPolicies, defaultMoveOptions, engines, type MoveOptions } from '../plan/plan.ts';
+import type { FlagsOf } from './flags.ts';
 import { milliseconds, wholeNumber } from './flags.ts';
 
-/** Values of `moveFlags`. */
-export interface MoveFlags {
-  readonly timeout: number;
-  readonly pipeline?: number | undefined;
-  readonly replace: boolean;
-  readonly 'max-pause': number;
-  readonly 'big-keys': BigKeys;
-  readonly rate?: number | undefined;
-  readonly engine: Engine;
-}
+export type MoveFlags = FlagsOf<typeof moveFlags>;
 
 export const moveFlags = {
   timeout: milliseconds({

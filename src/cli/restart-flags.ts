@@ -1,11 +1,10 @@
 /** Flags of the commands that can run a rolling restart. */
+
 import { string } from '@oclif/core/flags';
+import type { FlagsOf } from './flags.ts';
 import { seconds } from './flags.ts';
 
-export interface RestartFlags {
-  readonly exec?: string | undefined;
-  readonly 'restart-timeout'?: number | undefined;
-}
+export type RestartFlags = FlagsOf<typeof restartFlags>;
 
 export const restartFlags = {
   exec: string({

@@ -1,29 +1,30 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
 import type { Topology } from '../cluster/topology.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { stepsOf } from '../plan/steps/kinds.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { Finished, TribEvent } from '../runtime/events.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
+import { commandToContinue, slotsLeft, stepsLeft } from './continuation.ts';
 import { SOURCE_PASSWORD } from './environment.ts';
-import { goOnCommand, slotsLeft, stepsLeft } from './go-on.ts';
 import type { Journal } from './journal.ts';
 import { isWorthResuming, slotsAtTarget } from './left-of-plan.ts';
 import type { Session } from './session.ts';
+import type { StopTexts } from './views/output.ts';
 
 /** `aim`: "To continue" */
-function howLines(aim: string, goOn: readonly string[], session: Session): string[] {
-  if (goOn.length === 0) return [];
+function howLines(aim: string, commands: readonly string[], session: Session): string[] {
+  if (commands.length === 0) return [];
   const passwords = [
-    ...(session.credentials === undefined ? [] : ['REDISCLI_AUTH']),
-    ...(session.sourceCredentials === undefined ? [] : [SOURCE_PASSWORD]),
+    ...(session.connection.credentials === undefined ? [] : ['REDISCLI_AUTH']),
+    ...(session.connection.sourceCredentials === undefined ? [] : [SOURCE_PASSWORD]),
   ];
   const needs = passwords.length === 0 ? '' : `, set ${passwords.join(' and ')} and run`;
-  return [`${aim}${needs}:`, `  ${goOn.join(' && \\\n  ')}`];
+  return [`${aim}${needs}:`, `  ${commands.join(' && \\\n  ')}`];
 }
 
 /** The plan no longer fits the cluster, so it cannot be resumed. */
@@ -34,6 +35,7 @@ function isOutdated(error: unknown): boolean {
 export class RunRecord {
   readonly #session: Session;
   readonly #journal: Journal;
+  readonly #texts: StopTexts | undefined;
   readonly #moved = new SlotSet();
   /** Slots that an earlier run of the plan moved. */
   #movedBefore = new SlotSet();
@@ -46,7 +48,8 @@ export class RunRecord {
   #began = false;
   finished: Finished | undefined;
 
-  constructor(planFile: string | undefined, session: Session, journal: Journal) {
+  constructor(planFile: string | undefined, session: Session, journal: Journal, texts?: StopTexts) {
+    this.#texts = texts;
     this.planFile = planFile;
     this.#session = session;
     this.#journal = journal;
@@ -84,38 +87,33 @@ export class RunRecord {
   }
 
   /** Lines with the command that continues; empty if nothing is left. */
-  howToGoOn(left: readonly Step[], aim = 'To continue'): string[] {
-    if (this.#plan?.operation === 'sync') {
-      const replaces = stepsOf(this.#plan.steps, 'sync-keys').some(({ replaceTarget }) => replaceTarget);
-      const caution = replaces
-        ? ' Leave out --replace-target, or it gives up what others write until then.'
-        : '';
-      return [`To continue, run the same command again.${caution}`];
-    }
-    return howLines(aim, this.goOn(left), this.#session);
+  howToContinue(left: readonly Step[], aim = 'To continue'): string[] {
+    const repeat = this.#texts?.repeat;
+    if (repeat !== undefined && this.#plan !== undefined) return [repeat.how(this.#plan)];
+    return howLines(aim, this.commandsToContinue(left), this.#session);
   }
 
   whatIsLeft(left: readonly Step[]): string {
-    if (this.#plan?.operation === 'sync') return 'The target no longer follows the source.';
+    if (this.#texts?.repeat !== undefined) return this.#texts.repeat.whatIsLeft;
     const slots = slotsLeft(left, this.#movedBefore);
     if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
     if (!this.#canResume(left)) return 'Stopped: all changes are made, so there is nothing to resume.';
-    return `Stopped: ${left.length} ${left.length === 1 ? 'step' : 'steps'} left.`;
+    return `Stopped: ${counted(left.length, 'step')} left.`;
   }
 
-  goOn(left: readonly Step[]): string[] {
+  commandsToContinue(left: readonly Step[]): string[] {
     const plan = this.#plan;
     if (plan === undefined || !this.#canResume(left)) return [];
-    const { accessWords } = this.#session;
+    const accessWords = [...this.#session.accessWords, ...(this.#texts?.resumeWords ?? [])];
     const file = this.planFile;
     if (file === undefined) {
       const isMove = left.some(({ kind }) => kind === 'move-slots');
-      return isMove ? [goOnCommand(plan, undefined, accessWords, 'fix')] : [];
+      return isMove ? [commandToContinue(plan, undefined, accessWords, 'fix')] : [];
     }
     // With --yes, resume takes the latest plan for the cluster.
     const isLatest =
       this.#journal.holds(file) && this.#journal.others(file, plan).every((other) => other.file < file);
-    return [goOnCommand(plan, isLatest ? undefined : file, accessWords)];
+    return [commandToContinue(plan, isLatest ? undefined : file, accessWords)];
   }
 
   /** `trib resume` finds nothing to do if only waits are left, except for nodes that have not formed their cluster. */
@@ -130,13 +128,12 @@ export class RunRecord {
     // A plan for servers outside a cluster is not kept.
     if (this.topology !== undefined && isBlank(this.topology)) return error;
     const { left } = this;
-    // The refusals of a sync say themselves whether and how to continue.
-    if (left.length === 0 || (plan.operation === 'sync' && error.code === 'unsafe')) return error;
+    if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
     const hint = [
       error.hint,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
-      ...(isOutdated(error) ? [] : this.howToGoOn(left, 'To continue once the cause is removed')),
+      ...(isOutdated(error) ? [] : this.howToContinue(left, 'To continue once the cause is removed')),
     ];
     return new TribError(error.code, error.message, {
       hint: hint.filter((line) => line !== undefined).join('\n'),
@@ -149,7 +146,7 @@ export class RunRecord {
     const { isTerminal, accessWords } = this.#session;
     const isMove = this.left.some(({ kind }) => kind === 'move-slots');
     if (!isTerminal || !isMove || !(error instanceof KeysDiffer)) return [];
-    const fix = `${goOnCommand(plan, undefined, accessWords, 'fix')} --replace`;
+    const fix = `${commandToContinue(plan, undefined, accessWords, 'fix')} --replace`;
     return howLines('To keep the values of the source', [fix], this.#session);
   }
 }

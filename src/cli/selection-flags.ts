@@ -1,20 +1,13 @@
-/** Flags that choose the keys of a source or a backup. */
 import { string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { normalSelection, type Selection } from '../core/selection.ts';
 import { splitAddresses } from '../protocol/text/addresses.ts';
+import type { FlagsOf } from './flags.ts';
 import { wholeNumber } from './flags.ts';
 
-export interface DatabaseFlags {
-  readonly from?: string | undefined;
-  readonly 'from-db'?: number | undefined;
-}
+export type DatabaseFlags = FlagsOf<typeof databaseFlags> & { readonly from?: string | undefined };
 
-export interface SelectionFlags extends DatabaseFlags {
-  readonly match?: readonly string[] | undefined;
-  readonly exclude?: readonly string[] | undefined;
-  readonly 'only-db0': boolean;
-}
+type SelectionFlags = FlagsOf<typeof selectionFlags> & DatabaseFlags & { readonly 'only-db0': boolean };
 
 export const databaseFlags = {
   'from-db': wholeNumber({

@@ -2,16 +2,14 @@
  * The session of a run: output mode, terminal, and connection settings for the nodes. Only this module inspects the
  * terminal.
  */
-import type { ClientOptions } from '../client/node-client.ts';
-import type { TlsSettings } from '../client/tls.ts';
-import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
+import type { Access } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { writeError } from './standard-streams.ts';
 import { type Paint, paintFor, type Signs, signsFor } from './style.ts';
 
 export type OutputMode = 'human' | 'json' | 'events';
 
-export interface Session {
+export interface Session extends Access {
   readonly mode: OutputMode;
   /** The output goes to a terminal. */
   readonly isTerminal: boolean;
@@ -21,40 +19,29 @@ export interface Session {
   readonly signs: Signs;
   /** Columns of the terminal. */
   readonly width: number;
-  readonly credentials: Credentials | undefined;
-  /** For the source of an import. */
-  readonly sourceCredentials: Credentials | undefined;
-  /** Undefined for connections without TLS. */
-  readonly tls: TlsSettings | undefined;
-  /** Overrides the defaults for connections to nodes. */
-  readonly client: Partial<ClientOptions>;
-  /** Connection flags of this run, for command lines that trib suggests. They never contain a password. */
-  readonly accessWords: readonly string[];
   /** Only with --cluster. */
   readonly dialect?: Dialect | undefined;
   write(text: string): void;
   writeError(text: string): void;
 }
 
-/** Creates the session for the given nodes. Opens no connection. */
-export type OpenSession = (endpoints: readonly Endpoint[]) => Promise<Session>;
-
-export interface SessionOptions {
-  readonly mode: OutputMode;
-  readonly colour: boolean;
-  readonly credentials: Credentials | undefined;
-  readonly sourceCredentials: Credentials | undefined;
-  readonly tls: TlsSettings | undefined;
-  readonly client: Partial<ClientOptions>;
-  readonly accessWords: readonly string[];
-  readonly dialect: Dialect | undefined;
-}
-
 const usualWidth = 80;
 /** Output is never laid out for fewer columns. */
 const minWidth = 40;
 
-export function processSession({ mode, colour, ...access }: SessionOptions): Session {
+/** For errors that occur before the flags are parsed. */
+export function modeOfWords(argv: readonly string[]): OutputMode {
+  const end = argv.indexOf('--');
+  const words = end < 0 ? argv : argv.slice(0, end);
+  return words.includes('--json') ? 'json' : words.includes('--events') ? 'events' : 'human';
+}
+
+export function processSession(
+  mode: OutputMode,
+  colour: boolean,
+  access: Access,
+  dialect?: Dialect,
+): Session {
   const { stdin, stdout, env } = process;
   const hasTerminal = mode === 'human' && stdout.isTTY === true;
   // Some CI systems and containers report 0 columns. A spinner would fill their logs.
@@ -67,6 +54,7 @@ export function processSession({ mode, colour, ...access }: SessionOptions): Ses
     signs: signsFor(env),
     width: Math.max(minWidth, stdout.columns || usualWidth),
     ...access,
+    dialect,
     write: (text) => {
       // Thousands of slots may change owners at once: buffer their lines into one write. Not on a terminal, where the
       // spinner writes to the same stream.
@@ -78,4 +66,15 @@ export function processSession({ mode, colour, ...access }: SessionOptions): Ses
     },
     writeError,
   };
+}
+
+/** Writes the result for --json, or as one line for --events. */
+export function writeJson(session: Session, document: unknown): void {
+  session.write(`${JSON.stringify(document, undefined, session.mode === 'json' ? 2 : 0)}\n`);
+}
+
+/** Writes the line with which redis-cli begins, for scripts that read a pipe. */
+export function writeHeadline(session: Session, text: string): void {
+  if (session.mode === 'human' && !session.isTerminal)
+    session.write(`${session.paint('bold', `>>> ${text}`)}\n`);
 }

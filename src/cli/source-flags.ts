@@ -1,14 +1,11 @@
 /** Flags for the credentials and the proxy of the source of an import or a sync. Plans do not contain them. */
+
 import { boolean, string } from '@oclif/core/flags';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
 import { SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
+import type { FlagsOf } from './flags.ts';
 
-export interface SourceFlags {
-  readonly 'from-user'?: string | undefined;
-  readonly 'from-pass'?: string | undefined;
-  readonly 'from-askpass': boolean;
-  readonly 'from-proxy'?: string | undefined;
-}
+export type SourceFlags = Partial<FlagsOf<typeof sourceFlags>>;
 
 export const sourceFlags = {
   'from-user': string({

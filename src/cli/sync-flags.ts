@@ -4,21 +4,13 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { TribError } from '../core/errors.ts';
 import { type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
-import { type SelectionFlags, selectionFlags, selectionOf } from './selection-flags.ts';
+import type { FlagsOf } from './flags.ts';
+import type { DatabaseFlags } from './selection-flags.ts';
+import { selectionFlags, selectionOf } from './selection-flags.ts';
 import { sourceFlags } from './source-flags.ts';
 import { type TlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
 
-/** Values of `syncFlags`, and of --from. */
-export interface SyncFlags extends SelectionFlags {
-  readonly 'from-master'?: string | undefined;
-  readonly functions: boolean;
-  readonly 'from-tls': boolean;
-  readonly 'from-cacert'?: string | undefined;
-  readonly 'from-cert'?: string | undefined;
-  readonly 'from-key'?: string | undefined;
-  readonly 'from-sni'?: string | undefined;
-  readonly 'from-insecure': boolean;
-}
+type SyncFlags = FlagsOf<typeof syncFlags> & DatabaseFlags;
 
 const helpGroup = 'SOURCE';
 

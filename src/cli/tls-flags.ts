@@ -6,19 +6,9 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
+import type { FlagsOf } from './flags.ts';
 
-/** Values of `tlsFlags`. */
-export interface TlsFlags {
-  readonly tls: boolean;
-  readonly cacert?: string | undefined;
-  readonly cacertdir?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly sni?: string | undefined;
-  readonly insecure: boolean;
-  readonly 'tls-ciphers'?: string | undefined;
-  readonly 'tls-ciphersuites'?: string | undefined;
-}
+export type TlsFlags = Partial<FlagsOf<typeof tlsFlags>>;
 
 const helpGroup = 'TLS';
 
@@ -42,7 +32,7 @@ const valued = ['cacert', 'cacertdir', 'cert', 'key', 'sni', 'tls-ciphers', 'tls
  * ("usage") for conflicting flags and for files that cannot be read or used.
  */
 export async function tlsOf(
-  flags: Partial<TlsFlags>,
+  flags: TlsFlags,
   byUrl: boolean,
   prefix = '--',
 ): Promise<TlsSettings | undefined> {
@@ -71,7 +61,7 @@ export async function tlsOf(
 }
 
 /** The flags as words, for the command line that continues this run. */
-export function tlsWords(flags: Partial<TlsFlags>, byUrl: boolean, prefix = '--'): string[] {
+export function tlsWords(flags: TlsFlags, byUrl: boolean, prefix = '--'): string[] {
   if (!flags.tls && !byUrl) return [];
   const values = valued.flatMap((name) => {
     const value = flags[name];
@@ -80,10 +70,7 @@ export function tlsWords(flags: Partial<TlsFlags>, byUrl: boolean, prefix = '--'
   return [`${prefix}tls`, ...(flags.insecure ? [`${prefix}insecure`] : []), ...values];
 }
 
-async function authoritiesOf(
-  { cacert, cacertdir, insecure }: Partial<TlsFlags>,
-  prefix: string,
-): Promise<Buffer[]> {
+async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: string): Promise<Buffer[]> {
   if (cacert === undefined && cacertdir === undefined) {
     if (insecure) return [];
     const { systemAuthorities } = await import('./system-authorities.ts');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { goOnCommand } from '../../src/cli/go-on.ts';
+import { commandToContinue } from '../../src/cli/continuation.ts';
 import { tlsOf, tlsWords } from '../../src/cli/tls-flags.ts';
 import type { Plan } from '../../src/plan/plan.ts';
 
@@ -8,10 +8,10 @@ const flags = { tls: true, insecure: true, cacert: '/my files/ca.crt', sni: 'nod
 
 describe('the command line to continue', () => {
   it('contains the connection flags, quoted for a shell', () => {
-    expect(goOnCommand(plan, undefined, ['--user', "o'neill", ...tlsWords(flags, false)])).toBe(
+    expect(commandToContinue(plan, undefined, ['--user', "o'neill", ...tlsWords(flags, false)])).toBe(
       "trib resume 127.0.0.1:7000 --yes --user 'o'\\''neill' --tls --insecure --cacert '/my files/ca.crt' --sni node",
     );
-    expect(goOnCommand(plan, 'plan.json', [])).toBe('trib apply plan.json --yes');
+    expect(commandToContinue(plan, 'plan.json', [])).toBe('trib apply plan.json --yes');
   });
 
   it('contains --tls if a URL requested TLS', () => {

@@ -30,7 +30,7 @@ const plan: Plan = {
 
 /** Returns the hint after the plan has failed with `error`. */
 function hintAfter(error: TribError, isTerminal: boolean): string {
-  const session = { isTerminal, accessWords: ['--tls'] } as unknown as Session;
+  const session = { isTerminal, accessWords: ['--tls'], connection: {} } as unknown as Session;
   const record = new RunRecord(undefined, session, new Journal({ XDG_STATE_HOME: '/nonexistent' }));
   record.saw({ type: 'planned', plan, topology });
   record.saw({ type: 'step-started', index: 0, count: 1, step });
@@ -49,8 +49,8 @@ describe('an operation that ended early', () => {
     expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');
     const record = new RunRecord('plan.json', { accessWords: [] } as unknown as Session, new Journal({}));
     record.saw({ type: 'planned', plan, topology });
-    expect(record.goOn([step])).toEqual(['trib apply plan.json --yes']);
-    expect(record.goOn([{ kind: 'wait-agreement', nodes: [], roles: false }])).toEqual([]);
+    expect(record.commandsToContinue([step])).toEqual(['trib apply plan.json --yes']);
+    expect(record.commandsToContinue([{ kind: 'wait-agreement', nodes: [], roles: false }])).toEqual([]);
   });
 
   it('shows on a terminal how to continue in spite of conflicting keys', () => {

@@ -14,6 +14,22 @@ export interface Output<P extends Plan = Plan> {
   readonly findings?: 'result' | 'repaired' | 'hidden';
   /** --json has the numbers of moved slots and keys even if the plan moves nothing. */
   readonly countsMoves?: boolean;
+  /** By default the texts are those for moving slots. */
+  readonly stop?: StopTexts | undefined;
+}
+
+/** What an operation says if it ends early. */
+export interface StopTexts {
+  /** `stopping` and `stopped` apply from this event on. */
+  readonly from?: TribEvent['type'];
+  /** After the first signal. */
+  readonly stopping: string;
+  /** After the second signal, which ends the process at once. */
+  readonly stopped: string;
+  /** Further arguments for the command that continues the plan. */
+  readonly resumeWords?: readonly string[];
+  /** For an operation that is continued by repeating its command. Its refusals say themselves whether that helps. */
+  readonly repeat?: { readonly whatIsLeft: string; how(plan: Plan): string };
 }
 
 export interface PipeOutput {

@@ -1,7 +1,17 @@
 /** `trib add-node`: adds an empty node to a cluster. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { writeHeadline } from '../../cli/session.ts';
+import { refuseMore, wrongWords } from '../../cli/words.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Endpoint, formatAddress, takeEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
+import { addNode } from './run.ts';
 
 export class AddNode extends TribCommand {
   static override group = { name: 'nodes', position: 2 } as const;
@@ -14,7 +24,6 @@ export class AddNode extends TribCommand {
     '<%= config.bin %> add-node 127.0.0.1:7007 127.0.0.1:7000 --replica',
     '<%= config.bin %> add-node 127.0.0.1:7007 127.0.0.1:7000 --replica --master-id 8f30',
   ];
-  static override strict = false;
   static override flags = {
     replica: boolean({
       summary: 'Add the node as a replica; without --master-id, of the master with the fewest replicas.',
@@ -35,8 +44,42 @@ export class AddNode extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(AddNode);
-    const { runAddNode } = await import('./cli.ts');
-    await runAddNode(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(AddNode);
+    const { newNode, seeds } = nodesIn(words);
+    const session = await this.session(flags, [newNode, ...seeds]);
+    const [seed = newNode] = seeds;
+    writeHeadline(session, `Adding node ${formatAddress(newNode)} to cluster ${formatAddress(seed)}`);
+    // Never asks, as redis-cli: existing data is not touched.
+    const runner = new Runner(session, { output, flags });
+    await runner.run(
+      addNode({
+        ...runner.options,
+        newNode,
+        ifNotExists: flags['if-not-exists'],
+        seeds,
+        request: (topology) => {
+          // Scripts get redis-cli's message about uncovered slots.
+          if (session.isTerminal) refuseLoneNode(topology);
+          return { as: flags.replica ? 'replica' : 'master', masterId: flags['master-id'] };
+        },
+      }),
+    );
   }
+}
+
+/** Throws a TribError ("unsafe") if EXISTING_HOST:PORT is an empty node: usually the addresses are swapped. */
+function refuseLoneNode({ nodes, seed }: Topology): void {
+  if (nodes.length > 1 || nodes.some(({ slotCount }) => slotCount > 0)) return;
+  throw new TribError('unsafe', `${formatAddress(seed)} is not part of a cluster.`, {
+    hint: `The new node comes first, then a node of the cluster.\nUsage: trib ${AddNode.usage}`,
+  });
+}
+
+function nodesIn(words: readonly string[]): { newNode: Endpoint; seeds: readonly Endpoint[] } {
+  if (words.length === 0) throw wrongWords('Missing NEW_HOST:PORT.', AddNode.usage);
+  const { endpoint: newNode, rest } = takeEndpoint(words);
+  if (rest.length === 0) throw wrongWords('Missing EXISTING_HOST:PORT.', AddNode.usage);
+  const { seeds, rest: more } = takeSeeds(rest);
+  refuseMore(more, AddNode.usage);
+  return { newNode, seeds };
 }

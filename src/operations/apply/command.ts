@@ -2,10 +2,25 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import type { ChangeFlags, FlagsOf } from '../../cli/flags.ts';
 import { dataLossFlags, guardFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
-import { restartFlags } from '../../cli/restart-flags.ts';
+import type { Unfinished } from '../../cli/journal.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';
+import { type RestartFlags, restartFlags } from '../../cli/restart-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import type { Layout } from '../../cluster/layout.ts';
+import { TribError } from '../../core/errors.ts';
+import { parsePlan } from '../../plan/plan-file.ts';
+import { type Address, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { restartMeansOf } from '../restart/exec.ts';
+import { parseTopologyFile } from '../topology/file.ts';
+import { output } from '../topology/lines.ts';
+import { applyLayout } from '../topology/run.ts';
+import { outputOf, withSlotsLeft } from './lines.ts';
+import { apply } from './run.ts';
 
 export class Apply extends TribCommand {
   static override group = { name: 'nodes', position: 6 } as const;
@@ -19,7 +34,6 @@ export class Apply extends TribCommand {
     '<%= config.bin %> apply cluster.yaml',
     '<%= config.bin %> apply cluster.yaml --prune --dry-run',
   ];
-  static override strict = false;
   static override flags = {
     prune: boolean({ summary: 'Remove nodes that are not in the topology file.' }),
     'allow-few-masters': boolean({ summary: 'Allow a new cluster with one or two masters.' }),
@@ -33,10 +47,72 @@ export class Apply extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Apply);
-    const { runApply } = await import('./cli.ts');
-    await runApply(this.wordsOf(raw), { ...flags, given: this.givenFlags(raw) }, (endpoints) =>
-      this.session(flags, endpoints, { flags }),
-    );
+    const { flags, words, given } = await this.read(Apply);
+    const [file, ...others] = words;
+    const oneFile = new TribError('usage', 'Expected one FILE: a plan or a topology file.');
+    if (file === undefined || !others.every((word) => /(^|:)\d+\b/.test(word))) throw oneFile;
+    const seeds = parseEndpoints(others);
+    const text = await readNamedFile(file, { mayBePlan: true });
+    if (!isPlan(text)) {
+      if (seeds.length > 0) throw oneFile;
+      refuseFlags(
+        given,
+        Object.keys({ ...sourceFlags, ...restartFlags }),
+        `--FLAG only works with plans, and ${file} is a topology file`,
+      );
+      const layout = await parseTopologyFile(text, nameOfFile(file));
+      return applyTopology(layout, flags, await this.session(flags, [], []));
+    }
+    const plan = parsePlan(text);
+    const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
+    refuseFlags(given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
+    await applyPlan({ file, plan }, seeds, flags, await this.session(flags, seeds, []));
   }
+}
+
+/** `why` contains FLAG as a placeholder for the name. Throws a TribError ("usage"). */
+function refuseFlags(given: ReadonlySet<string>, names: readonly string[], why: string): void {
+  const name = names.find((one) => given.has(one));
+  if (name !== undefined) throw new TribError('usage', `${why.replace('FLAG', name)}.`);
+}
+
+/** True for JSON with a "format" field, even if truncated. Topology files contain "nodes". */
+function isPlan(text: string): boolean {
+  return /^\s*\{/.test(text) && (/"format"\s*:/.test(text) || !/\bnodes\b/.test(text));
+}
+
+function applyTopology(layout: Layout, flags: FlagsOf<typeof Apply.flags>, session: Session): Promise<void> {
+  const runner = new Runner(session, { output, flags, question: 'Do you want to apply these changes?' });
+  return runner.run(
+    applyLayout({
+      ...runner.options,
+      layout,
+      prune: flags.prune,
+      serveAtOnce: true,
+      allowFewMasters: flags['allow-few-masters'],
+      moveOptions: moveOptionsOf(flags),
+    }),
+  );
+}
+
+/** Runs the unfinished steps of a plan. */
+export async function applyPlan(
+  { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
+  seeds: readonly Address[],
+  flags: ChangeFlags & RestartFlags,
+  session: Session,
+): Promise<void> {
+  if (plan.operation !== 'restart' && (flags.exec ?? flags['restart-timeout']) !== undefined)
+    throw new TribError(
+      'usage',
+      `--exec and --restart-timeout only work with the plan of a restart, not of ${plan.operation}.`,
+    );
+  const means = restartMeansOf(flags);
+  const runner = new Runner(session, {
+    output: await outputOf(plan),
+    planOrigin: file,
+    flags,
+    question: 'Do you want to run this plan?',
+  });
+  await runner.run(withSlotsLeft(apply({ ...runner.options, ...means, plan, seeds })));
 }

@@ -31,7 +31,7 @@ export async function outputOf(whole: Plan): Promise<Output> {
   const { output } = await outputs[whole.operation]();
   // Its lines depend only on the plan.
   if (whole.operation === 'restart') return output;
-  const { terminal, countsMoves = false } = output;
+  const { terminal, countsMoves = false, stop } = output;
   const ofWhole = terminal?.preview;
   // The preview of the operation describes the cluster before the first move.
   const preview = (plan: Plan, topology: Topology): Preview => {
@@ -42,6 +42,7 @@ export async function outputOf(whole: Plan): Promise<Output> {
   return {
     terminal: { ...terminal, ...(ofWhole && { preview }), event: () => undefined, showsRemaining: true },
     countsMoves,
+    stop,
   };
 }
 

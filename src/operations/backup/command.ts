@@ -1,6 +1,12 @@
 /** `trib backup`: saves the data of a cluster as RDB files. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { wrongWords } from '../../cli/words.ts';
+import { output } from './lines.ts';
+import { backup } from './run.ts';
 
 export class Backup extends TribCommand {
   static override group = { name: 'data', position: 2 } as const;
@@ -12,14 +18,18 @@ export class Backup extends TribCommand {
     '<%= config.bin %> backup 127.0.0.1:7000 backups/today',
     '<%= config.bin %> backup 127.0.0.1:7000 /mnt/backup --json',
   ];
-  static override strict = false;
   static override flags = {
     partial: boolean({ summary: 'Save what is available, even if slots are uncovered or open.' }),
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Backup);
-    const { runBackup } = await import('./cli.ts');
-    await runBackup(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Backup);
+    const { seeds, rest } = takeSeeds(words);
+    const [dir, ...others] = rest;
+    if (dir === undefined || dir === '' || others.length > 0)
+      throw wrongWords('Expected one DIR for the backup.', Backup.usage);
+    const session = await this.session(flags, seeds);
+    const runner = new Runner(session, { output });
+    await runner.run(backup({ ...runner.options, seeds, dir, partial: flags.partial }));
   }
 }

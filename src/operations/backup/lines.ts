@@ -10,6 +10,12 @@ import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output = {
+  stop: {
+    from: 'file-started',
+    stopping:
+      'Stopping and removing the unfinished backup.\nPress Ctrl-C again to exit at once and leave partial files.',
+    stopped: 'Stopped. Partial files are left; the next backup to the same folder removes them.',
+  },
   pipe: { event: eventLines },
   terminal: { event: terminalLines },
 };

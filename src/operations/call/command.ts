@@ -1,7 +1,14 @@
 /** `trib call`: runs a Redis command on every node. */
+
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
+import { redact } from '../../cli/report-error.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { wrongWords } from '../../cli/words.ts';
+import { call } from './run.ts';
+import { splitCall } from './split-call.ts';
 
 /** Flags that belong to trib even after the address. */
 const ownFlags = new Set([
@@ -27,7 +34,6 @@ export class Call extends TribCommand {
     '<%= config.bin %> call 127.0.0.1:7000 --masters dbsize',
     '<%= config.bin %> call 127.0.0.1:26379 sentinel ckquorum mymaster',
   ];
-  static override strict = false;
   static override flags = {
     masters: boolean({
       summary: 'Call only the masters.',
@@ -51,10 +57,37 @@ export class Call extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { splitCall } = await import('./split-call.ts');
     const { own, words } = splitCall(this.argv, ownFlags);
-    const { flags } = await this.parse(Call, own);
-    const { runCall } = await import('./cli.ts');
-    await runCall(words, flags, (endpoints) => this.session(flags, endpoints));
+    const { flags } = await this.read(Call, own);
+    const { seeds, rest: command } = takeSeeds(words);
+    if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
+    const session = await this.session(flags, seeds);
+    if (session.mode === 'human' && !session.isTerminal) {
+      const shown = redact(withoutPasswords(command).join(' '), [
+        session.connection.credentials?.password ?? '',
+      ]);
+      session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
+    }
+    const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
+    const runner = new Runner(session, { output: {} });
+    await runner.run(
+      call({ ...runner.options, seeds, command, only, master: flags.master, timeoutMs: flags.timeout }),
+    );
   }
+}
+
+/** The command as it is shown, with *** in place of passwords. */
+export function withoutPasswords(command: readonly string[]): string[] {
+  const [name = '', sub = '', what = ''] = command.map((word) => word.toLowerCase());
+  if (name === 'auth' || (name === 'acl' && sub === 'setuser') || name === 'hello' || name === 'migrate') {
+    const shown = name === 'acl' ? 3 : 1;
+    return command.map((word, index) => (index < shown ? word : '***'));
+  }
+  if (name === 'sentinel')
+    return command.map((word, index) =>
+      /^(auth-pass|sentinel-pass|requirepass)$/i.test(command[index - 1] ?? '') ? '***' : word,
+    );
+  const setsPassword =
+    name === 'config' && sub === 'set' && /^(requirepass|masterauth|tls-.*pass)$/.test(what);
+  return setsPassword ? [...command.slice(0, 3), '***'] : [...command];
 }

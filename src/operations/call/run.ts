@@ -31,7 +31,7 @@ export interface CallOptions extends SeededOptions {
   /** With Sentinels: the name of the master whose nodes are called. Undefined: all. */
   readonly master?: string | undefined;
   /** Reply timeout of a node. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** Replies are reported in the order of the nodes; later ones in order of arrival. */

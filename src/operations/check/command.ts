@@ -2,7 +2,11 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
 import { exitCodes } from '../../core/errors.ts';
+import { output } from './lines.ts';
+import { check } from './run.ts';
 
 export class Check extends TribCommand {
   static override group = { name: 'inspect', position: 1 } as const;
@@ -15,7 +19,6 @@ export class Check extends TribCommand {
     '<%= config.bin %> check 127.0.0.1:7000 --search-multiple-owners',
     '<%= config.bin %> check 127.0.0.1:7000 --json',
   ];
-  static override strict = false;
   static override flags = {
     'search-multiple-owners': boolean({
       summary: 'Also search for slots that several masters own or hold keys of.',
@@ -23,21 +26,12 @@ export class Check extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Check);
-    const { seedsOf } = await import('../../cli/seeds.ts');
-    const seeds = seedsOf(this.wordsOf(raw));
+    const { flags, words } = await this.read(Check);
+    const seeds = seedsOf(words);
     const session = await this.session(flags, seeds);
-    const [{ play }, { check }] = await Promise.all([import('../../cli/play.ts'), import('./run.ts')]);
-    const { output } = await import('./lines.ts');
-    let isDenied = false;
-    await play(session, { output }, async function* (options) {
-      const searchOwners = flags['search-multiple-owners'];
-      for await (const event of check({ ...options, seeds, searchOwners, judge: session.dialect?.judge })) {
-        if (event.type === 'checked')
-          isDenied = event.topology.nodes.some(({ refusal }) => refusal === 'denied');
-        yield event;
-      }
-    });
-    if (isDenied) process.exitCode = exitCodes.auth;
+    const runner = new Runner(session, { output });
+    const searchOwners = flags['search-multiple-owners'];
+    await runner.run(check({ ...runner.options, seeds, searchOwners, judge: session.dialect?.judge }));
+    if (runner.checked?.nodes.some(({ refusal }) => refusal === 'denied')) process.exitCode = exitCodes.auth;
   }
 }

@@ -1,11 +1,12 @@
 /** Runs `trib info`, `trib nodes` and `trib slots`, which query the cluster once and show it. */
 
-import { seedsOf } from '../../cli/seeds.ts';
-import type { OpenSession, Session } from '../../cli/session.ts';
+import type { Session } from '../../cli/session.ts';
+import { writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { look } from './run.ts';
@@ -18,15 +19,8 @@ export interface Report {
   groupText?(event: TribEvent & { type: 'group-surveyed' }, session: Session): Promise<string>;
 }
 
-export async function runLook(
-  report: Report,
-  words: readonly string[],
-  openSession: OpenSession,
-): Promise<void> {
-  const seeds = seedsOf(words);
-  const session = await openSession(seeds);
-  const { credentials, tls, client } = session;
-  for await (const event of look({ seeds, credentials, tls, client })) {
+export async function showReport(report: Report, seeds: readonly Address[], session: Session): Promise<void> {
+  for await (const event of look({ seeds, ...session.connection })) {
     if (event.type === 'group-surveyed' && report.groupText !== undefined) {
       session.write(await report.groupText(event, session));
       continue;
@@ -35,8 +29,7 @@ export async function runLook(
     if (event.type !== 'surveyed') throw new TribError('failed', 'The cluster could not be queried.');
     const topology = { ...event.topology, nodes: inOrder(event.topology) };
     if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
-    else if (session.mode === 'json')
-      session.write(`${JSON.stringify(report.data(topology), undefined, 2)}\n`);
+    else if (session.mode === 'json') writeJson(session, report.data(topology));
     else session.write(await report.text(topology, session));
   }
 }

@@ -1,7 +1,24 @@
 /** `trib create`: creates a cluster from empty nodes, listed on the command line or in a topology file. */
+
 import { boolean } from '@oclif/core/flags';
+import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
+import { approvesAll } from '../../cli/environment.ts';
+import type { FlagsOf } from '../../cli/flags.ts';
 import { planFlags, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import type { Layout } from '../../cluster/layout.ts';
+import { fewestMasters, masterCount } from '../../cluster/placement.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { createOutput } from '../topology/lines.ts';
+import { isTopologyFile, layoutIn } from '../topology/read-file.ts';
+import { createFrom } from '../topology/run.ts';
+import { output } from './lines.ts';
+import { create } from './run.ts';
+
+type Flags = FlagsOf<typeof Create.flags>;
 
 export class Create extends TribCommand {
   static override group = { name: 'nodes', position: 1 } as const;
@@ -15,7 +32,6 @@ export class Create extends TribCommand {
     '<%= config.bin %> create cluster.yaml',
     '<%= config.bin %> create 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 --yes --wait-for-nodes 60s --if-not-exists',
   ];
-  static override strict = false;
   static override flags = {
     replicas: wholeNumber({
       summary: 'Number of replicas for each master; 0 by default.',
@@ -39,8 +55,83 @@ export class Create extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Create);
-    const { runCreate } = await import('./cli.ts');
-    await runCreate(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Create);
+    const layout = isTopologyFile(words) ? await layoutFor(words[0] ?? '', flags) : undefined;
+    const given = layout === undefined ? parseEndpoints(words) : [];
+    const session = await this.session(flags, given);
+    const question = 'Can I set the above configuration?';
+    const runner = new Runner(session, {
+      output: layout === undefined ? output : createOutput,
+      flags,
+      question,
+      questionOnPipe: asRedisCli(question),
+    });
+    const options = {
+      ...runner.options,
+      waitServing: flags.wait === true,
+      serveAtOnce: flags.wait !== false,
+      ifNotExists: flags['if-not-exists'],
+      allowFewMasters: flags['allow-few-masters'],
+    };
+    if (layout !== undefined) return runner.run(createFrom({ ...options, layout }));
+
+    const asker = new Asker(session);
+    const nodes = (given.length > 0 ? given : await askForNodes(asker)).map(({ host, port }) => ({
+      host,
+      port,
+    }));
+    refuseTwice(nodes);
+    if (session.dialect !== undefined)
+      options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
+    await runner.run(create({ ...options, nodes, replicas: flags.replicas ?? 0 }));
+  }
+}
+
+function layoutFor(file: string, { replicas }: Flags): Promise<Layout> {
+  if (replicas === undefined) return layoutIn(file);
+  throw new TribError('usage', `--replicas does not work with a topology file. Set "replicas" in ${file}.`);
+}
+
+function asRedisCli(question: string): string {
+  return `${question} (type 'yes' to accept): `;
+}
+
+/** valkey-cli creates one or two masters after a question of its own. Without a yes, redis-cli's refusal follows. */
+async function acceptsFewMasters(nodeCount: number, flags: Flags, asker: Asker): Promise<boolean> {
+  const masters = masterCount(nodeCount, flags.replicas ?? 0);
+  if (masters === 0 || masters >= fewestMasters) return false;
+  if (flags.yes || approvesAll(process.env)) return true;
+  const question = `Automatic failover needs at least ${fewestMasters} masters, got ${masters}. Are you sure?`;
+  try {
+    return await asker.confirm(question, asRedisCli(question));
+  } catch (error) {
+    // The pipe has no answer.
+    if (error instanceof TribError) return false;
+    throw error;
+  }
+}
+
+async function askForNodes(asker: Asker): Promise<Endpoint[]> {
+  if (!asker.onTerminal) {
+    throw new TribError('usage', 'Missing HOST:PORT. A cluster needs at least three nodes.');
+  }
+  const problemWith = (text: string): string | undefined => {
+    try {
+      parseEndpoints(text.split(/[\s,]+/));
+      return undefined;
+    } catch (error) {
+      return error instanceof Error ? error.message : String(error);
+    }
+  };
+  const answer = await asker.text('Nodes of the cluster (host:port host:port ...):', problemWith);
+  return parseEndpoints(answer.split(/[\s,]+/));
+}
+
+function refuseTwice(nodes: readonly Address[]): void {
+  const seen = new Set<string>();
+  for (const node of nodes) {
+    const name = formatAddress(node);
+    if (seen.has(name)) throw new TribError('usage', `${name} was given more than once.`);
+    seen.add(name);
   }
 }

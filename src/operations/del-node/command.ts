@@ -3,7 +3,14 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { NothingToDo, Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { onlyWord } from '../../cli/words.ts';
+import { nodesMatching } from '../../cluster/find-node.ts';
+import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { output } from './lines.ts';
+import { delNode } from './run.ts';
 
 export class DelNode extends TribCommand {
   static override group = { name: 'nodes', position: 3 } as const;
@@ -15,7 +22,6 @@ export class DelNode extends TribCommand {
     '<%= config.bin %> del-node 127.0.0.1:7000 8f30',
     '<%= config.bin %> del-node 127.0.0.1:7000 127.0.0.1:7006 --drain --yes',
   ];
-  static override strict = false;
   static override flags = {
     drain: boolean({ summary: 'First move the slots of the node to the other masters.' }),
     'if-exists': boolean({
@@ -28,8 +34,28 @@ export class DelNode extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(DelNode);
-    const { runDelNode } = await import('./cli.ts');
-    await runDelNode(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(DelNode);
+    const { seeds, rest } = takeSeeds(words);
+    const node = onlyWord(rest, 'Missing NODE, the node to remove.', DelNode.usage);
+    const session = await this.session(flags, seeds);
+    const runner = new Runner(session, { output, flags, question: 'Do you want to remove this node?' });
+    await runner.run(
+      delNode({
+        ...runner.options,
+        seeds,
+        ifExists: flags['if-exists'],
+        request: (topology) => {
+          if (session.dialect !== undefined) endIfRemoved(topology, node);
+          return { nodeId: node, drain: flags.drain, options: moveOptionsOf(flags) };
+        },
+      }),
+    );
   }
+}
+
+/** redis-cli succeeds if a script repeats the removal through the removed node itself. */
+function endIfRemoved(topology: Topology, word: string): void {
+  const [node] = nodesMatching(topology, word);
+  if (topology.nodes.length === 1 && node?.slotCount === 0)
+    throw new NothingToDo('del-node', `${nameOfNode(node)} is not part of a cluster.`);
 }

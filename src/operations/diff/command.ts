@@ -1,5 +1,11 @@
 /** `trib diff`: compares a topology file with the live cluster. */
+
 import { TribCommand } from '../../cli/base-command.ts';
+import { Runner } from '../../cli/runner.ts';
+import { TribError } from '../../core/errors.ts';
+import { diffOutput } from '../topology/lines.ts';
+import { layoutIn } from '../topology/read-file.ts';
+import { diff } from '../topology/run.ts';
 
 export class Diff extends TribCommand {
   static override group = { name: 'inspect', position: 7 } as const;
@@ -11,11 +17,13 @@ export class Diff extends TribCommand {
     '<%= config.bin %> diff cluster.yaml',
     '<%= config.bin %> diff cluster.yaml --json',
   ];
-  static override strict = false;
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Diff);
-    const { runDiff } = await import('../topology/cli.ts');
-    await runDiff(this.wordsOf(raw), (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Diff);
+    const [file, ...others] = words;
+    if (file === undefined || others.length > 0) throw new TribError('usage', 'Expected one topology FILE.');
+    const layout = await layoutIn(file);
+    const runner = new Runner(await this.session(flags), { output: diffOutput });
+    await runner.run(diff({ ...runner.options, layout }));
   }
 }

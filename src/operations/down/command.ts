@@ -1,6 +1,12 @@
 /** `trib down`: stops a cluster that `trib up` started. */
+import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { systemClock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { down } from '../../local/down.ts';
+import { defaultDir } from '../../local/state.ts';
+import { downText } from '../up/lines.ts';
 
 export class Down extends BareCommand {
   static override group = { name: 'local', position: 2 } as const;
@@ -19,8 +25,20 @@ export class Down extends BareCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags } = await this.parse(Down);
-    const { runDown } = await import('./cli.ts');
-    await runDown(await this.session(flags, []), flags);
+    const { flags } = await this.read(Down);
+    const session = await this.session(flags);
+    const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
+    const ended = await down(dir, systemClock, flags.purge);
+    if (ended === undefined && !flags['if-exists']) {
+      throw new TribError('failed', `No cluster was started from ${dir}.`, {
+        hint: 'Give the folder of trib up with --dir DIR.',
+      });
+    }
+    if (session.mode !== 'human') {
+      const result = ended ?? { stopped: 0, nodes: 0, kept: false, unchanged: true };
+      session.write(`${JSON.stringify({ ok: true, dir, ...result })}\n`);
+      return;
+    }
+    session.write(downText(dir, ended));
   }
 }

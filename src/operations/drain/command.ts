@@ -2,7 +2,12 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { onlyWord } from '../../cli/words.ts';
+import { output } from './lines.ts';
+import { drain } from './run.ts';
 
 export class Drain extends TribCommand {
   static override group = { name: 'slots', position: 3 } as const;
@@ -14,12 +19,23 @@ export class Drain extends TribCommand {
     '<%= config.bin %> drain 127.0.0.1:7000 8f30',
     '<%= config.bin %> drain 127.0.0.1:7000 127.0.0.1:7003 --yes',
   ];
-  static override strict = false;
   static override flags = { ...moveFlags, ...guardFlags, ...planFlags };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Drain);
-    const { runDrain } = await import('./cli.ts');
-    await runDrain(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Drain);
+    const { seeds, rest } = takeSeeds(words);
+    const node = onlyWord(rest, 'Missing NODE, the master to drain.', Drain.usage);
+    const runner = new Runner(await this.session(flags, seeds), {
+      output,
+      flags,
+      question: 'Do you want to move these slots?',
+    });
+    await runner.run(
+      drain({
+        ...runner.options,
+        seeds,
+        request: () => ({ nodeId: node, options: moveOptionsOf(flags) }),
+      }),
+    );
   }
 }

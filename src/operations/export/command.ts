@@ -1,5 +1,11 @@
 /** `trib export`: prints a cluster as a topology file. */
+
 import { TribCommand } from '../../cli/base-command.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { eventLine } from '../../cli/views/data.ts';
+import { exitCodes } from '../../core/errors.ts';
+import { asJson, asYaml } from './lines.ts';
+import { exportLayout } from './run.ts';
 
 export class Export extends TribCommand {
   static override group = { name: 'inspect', position: 8 } as const;
@@ -11,11 +17,17 @@ export class Export extends TribCommand {
     '<%= config.bin %> export 127.0.0.1:7000 > layout.yaml',
     '<%= config.bin %> export 127.0.0.1:7000 --json',
   ];
-  static override strict = false;
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Export);
-    const { runExport } = await import('./cli.ts');
-    await runExport(this.wordsOf(raw), (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Export);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    for await (const event of exportLayout({ seeds, ...session.connection })) {
+      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      else if (event.type === 'exported')
+        session.write(session.mode === 'json' ? asJson(event.layout) : asYaml(event.layout));
+      else if (event.type === 'note') session.writeError(`[WARNING] ${event.message}\n`);
+      if (event.type === 'finished' && !event.ok) process.exitCode = exitCodes.failed;
+    }
   }
 }

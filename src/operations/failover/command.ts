@@ -3,6 +3,14 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { onlyWord, refuseMore } from '../../cli/words.ts';
+import { TribError } from '../../core/errors.ts';
+import { output, placementOutput } from './lines.ts';
+import { failover } from './run.ts';
+
+const usage = 'failover HOST:PORT REPLICA [--force|--takeover]';
 
 export class Failover extends TribCommand {
   static override group = { name: 'nodes', position: 5 } as const;
@@ -17,7 +25,6 @@ export class Failover extends TribCommand {
     '<%= config.bin %> failover 127.0.0.1:7000 --spread --dry-run',
     '<%= config.bin %> failover 127.0.0.1:26379 --master mymaster',
   ];
-  static override strict = false;
   static override flags = {
     force: boolean({
       summary:
@@ -48,8 +55,46 @@ export class Failover extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Failover);
-    const { runFailover } = await import('./cli.ts');
-    await runFailover(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Failover);
+    const { seeds, rest } = takeSeeds(words);
+    const [replica, ...others] = rest;
+    refuseMore(others, usage);
+    const awayFrom = flags['away-from'];
+    const isPlacement = flags.spread || awayFrom !== undefined;
+    if (isPlacement && replica !== undefined)
+      throw new TribError('usage', '--away-from and --spread choose the replicas. Leave out REPLICA.');
+    const runner = new Runner(await this.session(flags, seeds), {
+      output: isPlacement ? placementOutput(awayFrom) : output,
+      flags,
+    });
+    await runner.run(
+      failover({
+        ...runner.options,
+        seeds,
+        ofGroup: () => {
+          if (isPlacement)
+            throw new TribError(
+              'usage',
+              '--away-from and --spread are only for clusters, not for Sentinels.',
+            );
+          if (flags.plan !== undefined)
+            throw new TribError('usage', 'A failover by Sentinels has no plan to save. Leave out --plan.');
+          return { replica, master: flags.master, force: flags.force || flags.takeover };
+        },
+        request: () => {
+          if (isPlacement) return awayFrom === undefined ? { spread: true } : { awayFrom };
+          const word = onlyWord(rest, 'Missing REPLICA, the replica to promote.', usage);
+          if (flags.master !== undefined)
+            throw new TribError(
+              'usage',
+              '--master is only for Sentinels; REPLICA says which master this is.',
+            );
+          return {
+            replicaId: word,
+            way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual',
+          };
+        },
+      }),
+    );
   }
 }

@@ -7,6 +7,12 @@ import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
+  stop: {
+    from: 'failover-started',
+    stopping:
+      'Cancelling the failover, or finishing it if a replica is being promoted.\nPress Ctrl-C again to exit at once; the replicas may keep a changed replica-priority.',
+    stopped: 'Stopped. See the replica-priority of each replica: trib nodes shows it.',
+  },
   pipe: { finished: closing('The replica is now the master.') },
   terminal: {
     preview({ steps }) {

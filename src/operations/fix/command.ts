@@ -3,7 +3,11 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { output } from './lines.ts';
+import { fix } from './run.ts';
 
 export class Fix extends TribCommand {
   static override group = { name: 'repair', position: 1 } as const;
@@ -17,7 +21,6 @@ export class Fix extends TribCommand {
     '<%= config.bin %> fix 127.0.0.1:7000 --search-multiple-owners --yes',
     '<%= config.bin %> fix 10.0.1.1:6379 10.0.1.2:6379 10.0.1.3:6379',
   ];
-  static override strict = false;
   static override flags = {
     'search-multiple-owners': boolean({
       summary: 'Also move misplaced keys to the owner of their slot.',
@@ -44,8 +47,21 @@ export class Fix extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Fix);
-    const { runFix } = await import('./cli.ts');
-    await runFix(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Fix);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    const runner = new Runner(session, { output, flags, question: 'Do you want to apply these repairs?' });
+    await runner.run(
+      fix({
+        ...runner.options,
+        seeds,
+        searchOwners: flags['search-multiple-owners'],
+        withUnreachable: flags['fix-with-unreachable-masters'],
+        rollBack: flags['roll-back'],
+        includeMoving: flags['fix-moving-slots'],
+        moveOptions: moveOptionsOf(flags),
+        judge: session.dialect?.judge,
+      }),
+    );
   }
 }

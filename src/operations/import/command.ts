@@ -3,9 +3,17 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
-import { databaseFlags } from '../../cli/selection-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
+import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import { TribError } from '../../core/errors.ts';
+import { defaultMoveOptions } from '../../plan/plan.ts';
+import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
+import { importKeys } from './run.ts';
 
 const { engine: _, ...importMoveFlags } = moveFlags;
 
@@ -21,7 +29,6 @@ export class Import extends TribCommand {
     '<%= config.bin %> import 127.0.0.1:7000 --from 127.0.0.1:26379 --from-master mymaster --copy',
     'TRIB_FROM_AUTH=secret <%= config.bin %> import 127.0.0.1:7000 --from 10.0.0.9:6379 --replace',
   ];
-  static override strict = false;
   static override flags = {
     from: string({
       summary: 'Server to import the keys from, or a Sentinel that watches it.',
@@ -40,10 +47,27 @@ export class Import extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Import);
-    const { runImport } = await import('./cli.ts');
-    await runImport(this.wordsOf(raw), flags, (endpoints, source) =>
-      this.session(flags, endpoints, { flags, source }),
+    const { flags, words } = await this.read(Import);
+    const seeds = seedsOf(words);
+    if (flags.from === undefined) {
+      throw new TribError('usage', 'Missing --from HOST:PORT, the server to import from.');
+    }
+    const source = parseEndpoint(flags.from);
+    const fromDb = fromDbOf(flags);
+    const session = await this.session(flags, seeds, [source]);
+    writeHeadline(
+      session,
+      `Importing data from ${formatAddress(source)} to cluster ${formatAddress(seeds[0] ?? source)}`,
+    );
+    const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
+    const runner = new Runner(session, { output, flags, question: 'Do you want to import these keys?' });
+    await runner.run(
+      importKeys({
+        ...runner.options,
+        ...{ seeds, source, fromDb, moveOptions },
+        fromMaster: flags['from-master'],
+        copy: flags.copy,
+      }),
     );
   }
 }

@@ -1,6 +1,16 @@
 /** `trib locate`: shows where keys are. */
+
 import { TribCommand } from '../../cli/base-command.ts';
 import { wholeNumber } from '../../cli/flags.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { writeJson } from '../../cli/session.ts';
+import { eventLine } from '../../cli/views/data.ts';
+import { wrongWords } from '../../cli/words.ts';
+import { exitCodes } from '../../core/errors.ts';
+import { escapeControls } from '../../core/escape.ts';
+import type { KeyLocation } from '../../survey/key-location.ts';
+import { locationsText } from './lines.ts';
+import { locate } from './run.ts';
 
 export class Locate extends TribCommand {
   static override group = { name: 'inspect', position: 9 } as const;
@@ -12,7 +22,6 @@ export class Locate extends TribCommand {
     "<%= config.bin %> locate 127.0.0.1:7000 user:42 '{user:42}:cart'",
     '<%= config.bin %> locate 127.0.0.1:7000 --json -- -key-with-a-dash',
   ];
-  static override strict = false;
   static override flags = {
     database: wholeNumber({
       summary: 'Database of the keys, on Valkey 9; 0 by default.',
@@ -23,8 +32,20 @@ export class Locate extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Locate);
-    const { runLocate } = await import('./cli.ts');
-    await runLocate(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Locate);
+    const { seeds, rest: keys } = takeSeeds(words);
+    if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage);
+    const session = await this.session(flags, seeds);
+    const locations: KeyLocation[] = [];
+    for await (const event of locate({ seeds, keys, database: flags.database, ...session.connection })) {
+      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      if (event.type === 'key-located') locations.push(event.location);
+    }
+    const errors = new Set(locations.flatMap(({ error }) => error ?? []));
+    if (errors.size > 0) process.exitCode = exitCodes.failed;
+    if (session.mode === 'json') writeJson(session, { ok: errors.size === 0, keys: locations });
+    if (session.mode !== 'human') return;
+    session.write(await locationsText(locations, session));
+    for (const error of errors) session.writeError(`[ERR] ${escapeControls(error)}\n`);
   }
 }

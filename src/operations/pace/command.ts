@@ -1,8 +1,21 @@
 /** `trib pace`: shows the jobs that run on a cluster and changes their pace. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import type { FlagsOf } from '../../cli/flags.ts';
 import { milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { writeJson } from '../../cli/session.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { EVENTS_VERSION } from '../../runtime/events.ts';
+import { describeJob } from '../../runtime/jobs/job-text.ts';
+import type { PaceChange } from '../../runtime/jobs/messages.ts';
 import { longestPauseMs, maxKeysPerSecond } from '../../runtime/jobs/messages.ts';
+import { changePace, type PacedJob } from './run.ts';
+import { paceText } from './text.ts';
+
+type Flags = FlagsOf<typeof Pace.flags>;
 
 export class Pace extends TribCommand {
   static override group = { name: 'slots', position: 4 } as const;
@@ -17,7 +30,6 @@ export class Pace extends TribCommand {
     '<%= config.bin %> pace 127.0.0.1:7000 --pause',
     '<%= config.bin %> pace 127.0.0.1:7000 --continue --rate 0',
   ];
-  static override strict = false;
   static override flags = {
     rate: wholeNumber({
       summary: 'Maximum number of keys per second; 0: no limit.',
@@ -36,8 +48,47 @@ export class Pace extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Pace);
-    const { runPace } = await import('./cli.ts');
-    await runPace(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Pace);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    const change = changeOf(flags);
+    const jobs = await changePace({ seeds, change, ...session.connection });
+    if (jobs.length === 0 && change !== undefined) {
+      const [seed] = seeds;
+      throw new TribError('failed', 'No trib is changing this cluster, so there is no pace to set.', {
+        hint: `Set the pace when you start a job: trib reshard ${seed === undefined ? 'HOST:PORT' : formatAddress(seed)} --rate N --max-pause MS. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
+      });
+    }
+    if (session.mode === 'json') writeJson(session, { ok: true, jobs });
+    else if (session.mode === 'events') writeJson(session, { v: EVENTS_VERSION, type: 'jobs', jobs });
+    else if (jobs.length === 0) session.write('No trib is changing this cluster.\n');
+    else session.write(jobs.flatMap(linesOf).join(''));
   }
+}
+
+/** Returns undefined if no flag changes the pace. */
+function changeOf(flags: Flags): PaceChange | undefined {
+  const { rate, pause } = flags;
+  const maxPauseMs = flags['max-pause'];
+  const maxLoadPercent = flags['max-load'];
+  const change: PaceChange = {
+    ...(pause || flags.continue ? { paused: !flags.continue } : {}),
+    ...(rate === undefined ? {} : { keysPerSecond: rate === 0 ? null : rate }),
+    ...(maxPauseMs === undefined ? {} : { maxPauseMs }),
+    ...(maxLoadPercent === undefined ? {} : { maxLoadPercent }),
+  };
+  return Object.keys(change).length === 0 ? undefined : change;
+}
+
+function linesOf(job: PacedJob): string[] {
+  const { keys, keysPerSecond, limits, givesWayOn, notes } = job;
+  const total = keys.total === null ? '' : ` of ${keys.total}`;
+  return [
+    `${describeJob(job, Date.now())}\n`,
+    `  ${keys.done}${total} keys moved, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
+    ...(givesWayOn.length === 0 || limits.paused
+      ? []
+      : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
+    ...notes.map((note) => `  ${note}\n`),
+  ];
 }

@@ -1,12 +1,23 @@
 /** `trib rebalance`: gives every master its share of slots, keys, memory or load. */
 
-import { boolean, string } from '@oclif/core/flags';
+import { boolean, option, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import type { FlagsOf } from '../../cli/flags.ts';
 import { decimalNumber, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { nodesMatching } from '../../cluster/find-node.ts';
+import { mastersOf, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
 import { balanceUnits, isLoadUnit } from '../../plan/plan.ts';
+import { output } from './lines.ts';
+import type { RebalanceRequest } from './plan.ts';
+import { rebalance } from './run.ts';
 
 const loadThresholdPercent = 10;
+
+type Flags = FlagsOf<typeof Rebalance.flags>;
 
 export class Rebalance extends TribCommand {
   static override group = { name: 'slots', position: 2 } as const;
@@ -21,7 +32,6 @@ export class Rebalance extends TribCommand {
     '<%= config.bin %> rebalance 127.0.0.1:7000 --by memory --threshold 10',
     '<%= config.bin %> rebalance 127.0.0.1:7000 --by cpu --dry-run',
   ];
-  static override strict = false;
   static override flags = {
     weight: string({
       summary: 'Weight of a master, 0 or more; 1 by default.',
@@ -30,12 +40,12 @@ export class Rebalance extends TribCommand {
       multipleNonGreedy: true,
       delimiter: ',',
     }),
-    by: string({
+    by: option({
       summary: 'What to balance: slots, keys, memory, cpu (processor time) or network (traffic).',
-      options: [...balanceUnits],
-      default: 'slots',
+      options: balanceUnits,
+      default: 'slots' as const,
       helpValue: 'UNIT',
-    }),
+    })(),
     threshold: decimalNumber({
       summary: 'Maximum deviation of a master from its share, in percent; 10 with --by cpu and --by network.',
       helpValue: 'PERCENT',
@@ -57,14 +67,75 @@ export class Rebalance extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Rebalance);
-    const { runRebalance } = await import('./cli.ts');
-    const by = balanceUnits.find((unit) => unit === flags.by) ?? 'slots';
+    const { flags, words, given } = await this.read(Rebalance);
+    if (flags.simulate) flags['dry-run'] = true;
     // Load changes every second and would always exceed a threshold of 2%.
-    const isDefault = !this.givenFlags(raw).has('threshold');
-    const threshold = isDefault && isLoadUnit(by) ? loadThresholdPercent : flags.threshold;
-    await runRebalance(this.wordsOf(raw), { ...flags, by, threshold }, (endpoints) =>
-      this.session(flags, endpoints),
+    if (!given.has('threshold') && isLoadUnit(flags.by)) flags.threshold = loadThresholdPercent;
+    // As in redis-cli, more weights may follow the first. No address contains "=".
+    const weights = [...(flags.weight ?? []), ...words.filter(isWeight)];
+    const seeds = seedsOf(words.filter((word) => !isWeight(word)));
+    if (flags.measure !== undefined && !isLoadUnit(flags.by)) {
+      throw new TribError('usage', '--measure only works with --by cpu or --by network.');
+    }
+    const measureMs = flags.measure === undefined ? undefined : flags.measure * 1000;
+    const session = await this.session(flags, seeds);
+    const runner = new Runner(session, {
+      output,
+      flags,
+      // redis-cli and redis-trib.rb never ask here, and scripts rely on it: ask only on a terminal.
+      question: session.canAsk ? 'Do you want to proceed with the proposed rebalance plan?' : undefined,
+    });
+    await runner.run(
+      rebalance({
+        ...runner.options,
+        seeds,
+        measureMs,
+        request: (topology) =>
+          requestOf(
+            flags,
+            session.dialect === undefined ? weights : [...weights, ...skipped(topology, weights)],
+          ),
+      }),
     );
   }
+}
+
+/** redis-cli skips masters that do not answer, so those without slots get the weight 0, unless they have one. */
+function skipped(topology: Topology, weights: readonly string[]): string[] {
+  const named = weights.flatMap((word) => nodesMatching(topology, weightOf(word)[0]));
+  return mastersOf(topology)
+    .filter((node) => node.view === undefined && node.slotCount === 0 && !named.includes(node))
+    .map(({ id }) => `${id}=0`);
+}
+
+function isWeight(word: string): boolean {
+  return /^[^=/]+=[^=]*$/.test(word);
+}
+
+function requestOf(flags: Flags, words: readonly string[]): RebalanceRequest {
+  const weights = new Map<string, number>();
+  for (const word of words) {
+    const [name, weight] = weightOf(word);
+    if (weights.has(name)) throw new TribError('usage', `The node of "${word}" has more than one weight.`);
+    weights.set(name, weight);
+  }
+  return {
+    by: flags.by,
+    weights,
+    thresholdPercent: flags.threshold,
+    useEmptyMasters: flags['use-empty-masters'],
+    options: moveOptionsOf(flags),
+  };
+}
+
+/** "id=1.5". Throws a TribError ("usage"). */
+function weightOf(word: string): [string, number] {
+  const at = word.indexOf('=');
+  const [name, value] = [word.slice(0, at), word.slice(at + 1)];
+  if (at < 1 || !/^\d+(\.\d+)?$|^\.\d+$/.test(value)) {
+    throw new TribError('usage', `*** invalid input ${word}`, {
+      hint: 'Write a weight as NODE=NUMBER, for example 5b2c=1.5. The number must be 0 or more.',
+    });
+  }
+  return [name, Number(value)];
 }

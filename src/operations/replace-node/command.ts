@@ -2,6 +2,12 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { refuseMore, wrongWords } from '../../cli/words.ts';
+import { takeEndpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
+import { replaceNode } from './run.ts';
 
 export class ReplaceNode extends TribCommand {
   static override group = { name: 'nodes', position: 4 } as const;
@@ -13,12 +19,29 @@ export class ReplaceNode extends TribCommand {
     '<%= config.bin %> replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010',
     '<%= config.bin %> replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes',
   ];
-  static override strict = false;
   static override flags = { ...evictionFlags, ...dataLossFlags, ...planFlags };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(ReplaceNode);
-    const { runReplaceNode } = await import('./cli.ts');
-    await runReplaceNode(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(ReplaceNode);
+    const { seeds, rest } = takeSeeds(words);
+    const [old, ...newWords] = rest;
+    if (old === undefined || newWords.length === 0) {
+      throw wrongWords('Expected OLD_NODE and NEW_HOST:PORT.', ReplaceNode.usage);
+    }
+    const { endpoint: newNode, rest: more } = takeEndpoint(newWords);
+    refuseMore(more, ReplaceNode.usage);
+    const runner = new Runner(await this.session(flags, [...seeds, newNode]), {
+      output,
+      flags,
+      question: 'Do you want to replace this node?',
+    });
+    await runner.run(
+      replaceNode({
+        ...runner.options,
+        seeds,
+        newNode,
+        oldId: () => old,
+      }),
+    );
   }
 }

@@ -1,9 +1,23 @@
 /** `trib reshard`: moves slots of one or more masters to another. */
 
 import { string } from '@oclif/core/flags';
+import { Asker, type Choice } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
+import type { FlagsOf } from '../../cli/flags.ts';
 import { guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
-import { moveFlags } from '../../cli/move-flags.ts';
+import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
+import { NothingToDo, Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { type ClusterNode, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { refuseMoves } from '../../plan/obstacles.ts';
+import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { output } from './lines.ts';
+import type { ReshardRequest } from './plan.ts';
+import { parseRanges } from './plan-range.ts';
+import { type MasterIdOf, reshard } from './run.ts';
+
+type Flags = FlagsOf<typeof Reshard.flags>;
 
 export class Reshard extends TribCommand {
   static override group = { name: 'slots', position: 1 } as const;
@@ -16,7 +30,6 @@ export class Reshard extends TribCommand {
     '<%= config.bin %> reshard 127.0.0.1:7000 --from 5b2c,10a4 --to 8f30 --slots 100 --yes',
     '<%= config.bin %> reshard 127.0.0.1:7000 --range 100-200,5000 --to 8f30',
   ];
-  static override strict = false;
   static override flags = {
     from: string({
       summary: 'Masters to take slots from, or "all".',
@@ -40,8 +53,128 @@ export class Reshard extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Reshard);
-    const { runReshard } = await import('./cli.ts');
-    await runReshard(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Reshard);
+    const seeds = seedsOf(words);
+    const ranges = flags.range?.flatMap(parseRanges);
+    const session = await this.session(flags, seeds);
+    const asker = new Asker(session);
+    const runner = new Runner(session, {
+      output,
+      flags,
+      question: 'Do you want to proceed with the proposed reshard plan?',
+    });
+    await runner.run(
+      reshard({
+        ...runner.options,
+        seeds,
+        request: async (topology, idOf) => {
+          if (ranges !== undefined) {
+            const targetId = flags.to ?? (await askForTarget(topology, asker));
+            return { ranges, targetId, options: moveOptionsOf(flags) };
+          }
+          const request = await complete(topology, flags, asker, idOf);
+          return session.dialect === undefined ? request : withoutIdleSources(request, topology, idOf);
+        },
+      }),
+    );
   }
+}
+
+/** Completes the request of the flags by asking for missing values. */
+async function complete(
+  topology: Topology,
+  flags: Flags,
+  asker: Asker,
+  idOf: MasterIdOf,
+): Promise<ReshardRequest> {
+  const slots = flags.slots ?? (await askForSlots(asker));
+  const targetId = await idOf(flags.to ?? (await askForTarget(topology, asker)));
+  const sourceIds =
+    flags.from === undefined ? await askForSources(topology, targetId, asker, idOf) : sourcesOf(flags.from);
+  return {
+    slots,
+    targetId,
+    sourceIds,
+    options: moveOptionsOf(flags),
+  };
+}
+
+/** redis-cli skips the target among the sources, and succeeds if the others have no slots. */
+async function withoutIdleSources(
+  request: ReshardRequest,
+  topology: Topology,
+  idOf: MasterIdOf,
+): Promise<ReshardRequest> {
+  const { sourceIds, targetId } = request;
+  const ids =
+    sourceIds === 'all' ? topology.nodes.map(({ id }) => id) : await Promise.all(sourceIds.map(idOf));
+  const others = ids.filter((id) => id !== targetId);
+  if (others.length === 0) return request;
+  if (others.some((id) => nodeById(topology, id)?.slotCount !== 0))
+    return sourceIds === 'all' ? request : { ...request, sourceIds: others };
+  refuseMoves(topology, [], 'resharding');
+  throw new NothingToDo('reshard', 'The source nodes have no slots.');
+}
+
+function sourcesOf(words: readonly string[]): string[] | 'all' {
+  const named = words.map((word) => word.trim()).filter((word) => word !== '');
+  return named.includes('all') ? 'all' : named;
+}
+
+async function askForSlots(asker: Asker): Promise<number> {
+  const question = `How many slots do you want to move (from 1 to ${SLOT_COUNT})? `;
+  const problemWith = (text: string): string | undefined =>
+    /^\d+$/.test(text) && Number(text) >= 1 && Number(text) <= SLOT_COUNT
+      ? undefined
+      : `Enter a number from 1 to ${SLOT_COUNT}.`;
+  if (asker.onTerminal) return Number(await asker.text(question.trim(), problemWith));
+  const line = await asker.line(question, '--slots');
+  if (problemWith(line) !== undefined) {
+    throw new TribError('usage', `The number of slots must be from 1 to ${SLOT_COUNT}, not "${line}".`);
+  }
+  return Number(line);
+}
+
+async function askForTarget(topology: Topology, asker: Asker): Promise<string> {
+  const question = 'What is the receiving node ID? ';
+  return asker.onTerminal
+    ? await asker.one(
+        'Which master receives the slots?',
+        inOrder(topology)
+          .filter(({ role }) => role === 'master')
+          .map(choice),
+      )
+    : await asker.line(question, '--to');
+}
+
+async function askForSources(
+  topology: Topology,
+  targetId: string,
+  asker: Asker,
+  idOf: MasterIdOf,
+): Promise<string[] | 'all'> {
+  if (asker.onTerminal) {
+    const others = inOrder(topology).filter(
+      ({ id, role, slotCount }) => role === 'master' && id !== targetId && slotCount > 0,
+    );
+    return asker.some('Which masters do the slots come from?', others.map(choice));
+  }
+  const words: string[] = [];
+  const introduction = [
+    'Please enter all the source node IDs.',
+    "  Type 'all' to use all the nodes as source nodes for the hash slots.",
+    "  Type 'done' once you entered all the source nodes IDs.",
+    '',
+  ].join('\n');
+  for (;;) {
+    const question = `${words.length === 0 ? introduction : ''}Source node #${words.length + 1}: `;
+    const word = await asker.line(question, '--from');
+    if (word === 'done') return words;
+    if (word === 'all') return 'all';
+    words.push(await idOf(word));
+  }
+}
+
+function choice(node: ClusterNode): Choice {
+  return { name: `${nameOfNode(node)}  ${node.slotCount} slots  ${node.id}`, value: node.id };
 }

@@ -1,8 +1,13 @@
-/** `trib restart`: restarts all nodes, one at a time, while the cluster serves clients. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { TribError } from '../../core/errors.ts';
+import { restartMeansOf } from './exec.ts';
+import { output } from './lines.ts';
+import { restart } from './run.ts';
 
 export class Restart extends TribCommand {
   static override group = { name: 'nodes', position: 7 } as const;
@@ -15,7 +20,6 @@ export class Restart extends TribCommand {
     `<%= config.bin %> restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`,
     '<%= config.bin %> restart 10.0.0.1:6379 --exec ./upgrade-node.sh --restart-timeout 20m',
   ];
-  static override strict = false;
   static override flags = {
     ...restartFlags,
     'allow-downtime': boolean({
@@ -28,8 +32,18 @@ export class Restart extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Restart);
-    const { runRestart } = await import('./cli.ts');
-    await runRestart(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Restart);
+    const seeds = seedsOf(words);
+    if (flags.exec === undefined && !flags['dry-run'])
+      throw new TribError('usage', 'Missing --exec COMMAND, the command that restarts a node.', {
+        hint: `For example: --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
+      });
+    const means = restartMeansOf(flags);
+    const runner = new Runner(await this.session(flags, seeds), {
+      output,
+      flags,
+      question: 'Do you want to restart these nodes?',
+    });
+    await runner.run(restart({ ...runner.options, ...means, seeds, allowDowntime: flags['allow-downtime'] }));
   }
 }

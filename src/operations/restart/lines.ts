@@ -8,6 +8,14 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output = {
+  stop: {
+    from: 'planned',
+    stopping:
+      'Finishing the node in progress.\nPress Ctrl-C again to exit at once; a command that has started keeps running.',
+    stopped: 'Stopped. A node may still be restarting.',
+    // The real command may contain secrets.
+    resumeWords: ['--exec', 'COMMAND'],
+  },
   pipe: {
     event: (event) => (event.type === 'node-restarted' ? [backLine(event)] : []),
     finished: closing('All nodes were restarted.'),

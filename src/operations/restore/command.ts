@@ -3,7 +3,15 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
-import { selectionFlags } from '../../cli/selection-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Endpoint } from '../../protocol/text/addresses.ts';
+import { output } from './lines.ts';
+import { restore } from './run.ts';
+
+const usage = 'Usage: trib restore DIR HOST:PORT';
 
 export class Restore extends TribCommand {
   static override group = { name: 'data', position: 3 } as const;
@@ -16,7 +24,6 @@ export class Restore extends TribCommand {
     '<%= config.bin %> restore backups/today 127.0.0.1:7000 --dry-run',
     '<%= config.bin %> restore /var/lib/redis 127.0.0.1:7000 --only-db0 --yes',
   ];
-  static override strict = false;
   static override flags = {
     replace: boolean({ summary: 'Overwrite conflicting keys and functions.' }),
     ...selectionFlags,
@@ -32,8 +39,35 @@ export class Restore extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Restore);
-    const { runRestore } = await import('./cli.ts');
-    await runRestore(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Restore);
+    const [dir, ...nodes] = words;
+    if (dir === undefined || dir === '' || nodes.length === 0) {
+      throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
+    }
+    const seeds = clusterIn(nodes);
+    const selection = selectionOf(flags);
+    const session = await this.session(flags, seeds);
+    const request = {
+      dir,
+      replace: flags.replace,
+      ...selection,
+      functions: flags.functions,
+      partial: flags.partial,
+    };
+    const runner = new Runner(session, { output, flags, question: 'Do you want to restore these keys?' });
+    await runner.run(restore({ ...runner.options, ...request, seeds }));
+  }
+}
+
+/** Other commands begin with the address, so the error for a wrong one shows the order. */
+function clusterIn(words: readonly string[]): readonly Endpoint[] {
+  try {
+    return seedsOf(words);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    throw new TribError(error.code, error.message, {
+      hint: [...(error.hint === undefined ? [] : [error.hint]), usage].join('\n'),
+      cause: error,
+    });
   }
 }

@@ -1,10 +1,27 @@
 /** `trib resume`: finishes a plan that was interrupted. */
 
 import { boolean } from '@oclif/core/flags';
+import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
+import { approvesAll } from '../../cli/environment.ts';
+import type { ChangeFlags } from '../../cli/flags.ts';
 import { changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
+import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import { capital } from '../../cli/views/terminal/text.ts';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { shellWord } from '../../core/shell-words.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { roughly } from '../../runtime/jobs/job-text.ts';
+import { applyPlan } from '../apply/command.ts';
+import { besideTheirClusters, type Candidate, isDone, ofCluster } from './candidates.ts';
+
+/** Older plans need confirmation: the operator may have abandoned them. */
+const maxAgeWithoutConfirmationMs = 24 * 3600 * 1000;
 
 export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
@@ -17,7 +34,6 @@ export class Resume extends TribCommand {
     '<%= config.bin %> resume 127.0.0.1:7000 --yes',
     '<%= config.bin %> resume 127.0.0.1:7000 --forget',
   ];
-  static override strict = false;
   static override flags = {
     ...guardFlags,
     ...dataLossFlags,
@@ -31,8 +47,108 @@ export class Resume extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Resume);
-    const { runResume } = await import('./cli.ts');
-    await runResume(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints, { flags }));
+    const { flags, words } = await this.read(Resume);
+    const journal = new Journal();
+    const seeds = words.length === 0 ? [] : seedsOf(words);
+    const session = await this.session(flags, seeds, []);
+    const all = journal.unfinished();
+    for (const file of journal.unreadable())
+      session.writeError(
+        `Skipping ${file}, which this trib cannot read as a plan. For the reason: trib apply ${shellWord(file)} --dry-run\n`,
+      );
+    const found =
+      seeds.length === 0 ? await besideTheirClusters(all, session) : await ofCluster(all, seeds, session);
+    if (flags.forget) {
+      if (found.length === 0) throw nothingToResume([], seeds.length > 0);
+      if (seeds.length === 0 && found.length > 1) throw severalPlans(found, session);
+      for (const { file } of found) journal.forget(file);
+      const deleted = found.map(({ plan }) => plan.operation);
+      if (session.mode === 'human')
+        session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
+      else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
+      return;
+    }
+    const done = found.filter(isDone);
+    for (const { file } of done) journal.remove(file);
+    const left = found.filter((candidate) => !isDone(candidate));
+    const chosen = await choose(left, done, flags, session, seeds.length > 0);
+    const isAsked = !(flags.yes || approvesAll(process.env));
+    if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
+    if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
+    await applyPlan(chosen, seeds, flags, session);
   }
+}
+
+/** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */
+async function choose(
+  left: readonly Candidate[],
+  done: readonly Candidate[],
+  flags: ChangeFlags,
+  session: Session,
+  isNamed: boolean,
+): Promise<Candidate> {
+  const [first, ...others] = left;
+  if (first === undefined) throw nothingToResume(done, isNamed);
+  if (others.length === 0) return first;
+  const asker = new Asker(session);
+  if (isNamed && (flags.yes || approvesAll(process.env))) return first;
+  if (!asker.onTerminal || flags.yes) throw severalPlans(left, session);
+  const choices = left.map((candidate) => ({ name: describe(candidate), value: candidate.file }));
+  const file = await asker.one('Which plan do you want to finish?', choices);
+  return left.find((candidate) => candidate.file === file) ?? first;
+}
+
+function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribError {
+  const finished = done.map((candidate) => `Removed a plan that is already done: ${nameOf(candidate)}.`);
+  const advice = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: trib fix HOST:PORT`;
+  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, advice].join('\n') });
+}
+
+function severalPlans(found: readonly Candidate[], { accessWords }: Session): TribError {
+  const access = accessWords.map((word) => ` ${shellWord(word)}`).join('');
+  const list = found.map(
+    (candidate) => `  trib apply ${shellWord(candidate.file)}${access}\n    # ${describe(candidate)}`,
+  );
+  return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
+    hint: `${list.join('\n')}\nTo delete the plans of a cluster: trib resume HOST:PORT --forget`,
+  });
+}
+
+/** Throws a TribError ("unsafe") for a plan that needs a new confirmation: it is old, or the cluster has changed. */
+function refuseSurprise(candidate: Candidate): void {
+  const { file, plan, begunMs, left, hasChanged } = candidate;
+  // Finishing half-moved slots is a repair, always expected.
+  if (left?.isHalfDone === true) return;
+  const isOld = begunMs !== undefined && Date.now() - begunMs > maxAgeWithoutConfirmationMs;
+  if (!isOld && !hasChanged) return;
+  const why = hasChanged
+    ? 'other slots have changed owners since'
+    : 'that is too long ago to run it without confirmation';
+  throw new TribError('unsafe', `${capital(describe(candidate))}, and ${why}.`, {
+    hint: [
+      'Nothing was changed. To run it anyway:',
+      `  trib apply ${shellWord(file)} --yes`,
+      'To delete it:',
+      `  trib resume ${formatAddress(plan.seed)} --forget`,
+    ].join('\n'),
+  });
+}
+
+/** "reshard, started 2026-12-18 16:40 (3 h ago): 50 of 100 slots left" */
+function describe(candidate: Candidate): string {
+  const { left, plan } = candidate;
+  if (left === undefined) return `${nameOf(candidate)}: ${formatAddress(plan.seed)} does not answer`;
+  const { slots, slotsOfPlan, steps } = left;
+  const what =
+    slotsOfPlan > 0 && slots > 0 ? `${slots} of ${slotsOfPlan} slots left` : `${counted(steps, 'step')} left`;
+  return `${nameOf(candidate)}: ${what}`;
+}
+
+function nameOf({ plan, begunMs }: Unfinished): string {
+  if (begunMs === undefined) return plan.operation;
+  const begun = new Date(begunMs);
+  const two = (part: number): string => String(part).padStart(2, '0');
+  const date = `${begun.getFullYear()}-${two(begun.getMonth() + 1)}-${two(begun.getDate())}`;
+  const time = `${two(begun.getHours())}:${two(begun.getMinutes())}`;
+  return `${plan.operation}, started ${date} ${time} (${roughly(Date.now() - begunMs)} ago)`;
 }

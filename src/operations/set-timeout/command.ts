@@ -1,6 +1,18 @@
 /** `trib set-timeout`: sets the node timeout of a cluster. */
+
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, consentGiven } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { takeSeeds } from '../../cli/seeds.ts';
+import { onlyWord } from '../../cli/words.ts';
+import { parseDuration } from '../../core/duration.ts';
+import { TribError } from '../../core/errors.ts';
+import { output } from './lines.ts';
+import { shortestNodeTimeoutMs } from './plan.ts';
+import { setTimeoutOfNodes } from './run.ts';
+
+/** Redis stores the timeout in signed 32-bit integers in places. */
+const longestMs = 2_147_483_647;
 
 export class SetTimeout extends TribCommand {
   static override summary = 'Set the node timeout on every node.';
@@ -11,12 +23,28 @@ export class SetTimeout extends TribCommand {
     '<%= config.bin %> set-timeout 127.0.0.1:7000 15000',
     '<%= config.bin %> set-timeout 127.0.0.1:7000 5s --dry-run',
   ];
-  static override strict = false;
   static override flags = { 'dry-run': changeFlags['dry-run'], yes: consentGiven };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(SetTimeout);
-    const { runSetTimeout } = await import('./cli.ts');
-    await runSetTimeout(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(SetTimeout);
+    const { seeds, rest } = takeSeeds(words);
+    const timeoutMs = timeoutOf(onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage));
+    const runner = new Runner(await this.session(flags, seeds), { output, flags });
+    await runner.run(setTimeoutOfNodes({ ...runner.options, seeds, timeoutMs }));
   }
+}
+
+function timeoutOf(word: string): number {
+  const timeoutMs = parseDuration(word, 'ms');
+  if (timeoutMs === undefined || !Number.isInteger(timeoutMs) || timeoutMs > longestMs) {
+    throw new TribError(
+      'usage',
+      `The timeout must be a whole number of milliseconds or a duration such as 15s, not "${word}".`,
+    );
+  }
+  if (timeoutMs >= shortestNodeTimeoutMs) return timeoutMs;
+  throw new TribError(
+    'usage',
+    `Setting a node timeout of less than ${shortestNodeTimeoutMs} milliseconds is a bad idea.`,
+  );
 }

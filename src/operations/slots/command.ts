@@ -1,7 +1,15 @@
 /** `trib slots`: shows a map of the slots, by master or by load. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { writeJson } from '../../cli/session.ts';
+import { EVENTS_VERSION } from '../../runtime/events.ts';
+import { lines, showReport } from '../check/look.ts';
+import { heatData, heatLines } from './heat-map.ts';
+import { report } from './lines.ts';
+import { slotHeat } from './run-heat.ts';
 
 export class Slots extends TribCommand {
   static override group = { name: 'inspect', position: 5 } as const;
@@ -13,7 +21,6 @@ export class Slots extends TribCommand {
     '<%= config.bin %> slots 127.0.0.1:7000',
     '<%= config.bin %> slots 127.0.0.1:7000 --heat',
   ];
-  static override strict = false;
   static override flags = {
     heat: boolean({ summary: 'Show which slots use the most processor time and traffic.' }),
     measure: seconds({
@@ -25,15 +32,16 @@ export class Slots extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Slots);
-    const words = this.wordsOf(raw);
-    if (flags.heat) {
-      const { runHeat } = await import('./heat.ts');
-      await runHeat(words, flags.measure ?? 5, (endpoints) => this.session(flags, endpoints));
-      return;
-    }
-    const { runLook } = await import('../check/look.ts');
-    const { report } = await import('./lines.ts');
-    await runLook(report, words, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Slots);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    if (!flags.heat) return showReport(report, seeds, session);
+
+    const { measure = 5 } = flags;
+    if (session.isTerminal) session.writeError(`Measuring the load of each slot for ${measure} s...\n`);
+    const heat = await slotHeat({ seeds, ...session.connection }, measure * 1000);
+    if (session.mode === 'human') session.write(lines(heatLines(heat, session.paint)));
+    else if (session.mode === 'json') writeJson(session, heatData(heat));
+    else writeJson(session, { v: EVENTS_VERSION, type: 'load-measured', ...heatData(heat) });
   }
 }

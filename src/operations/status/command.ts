@@ -1,6 +1,13 @@
 /** `trib status`: shows the state of a cluster that `trib up` started. */
+import { resolve } from 'node:path';
 import { string } from '@oclif/core/flags';
-import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
+import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { passwordFlags } from '../../cli/connection.ts';
+import { writeJson } from '../../cli/session.ts';
+import { exitCodes } from '../../core/errors.ts';
+import { defaultDir } from '../../local/state.ts';
+import { status } from '../../local/status.ts';
+import { statusData, statusText } from '../up/lines.ts';
 
 export class Status extends BareCommand {
   static override group = { name: 'local', position: 3 } as const;
@@ -18,8 +25,12 @@ export class Status extends BareCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags } = await this.parse(Status);
-    const { runStatus } = await import('./cli.ts');
-    await runStatus(await this.session(flags, []), flags.dir);
+    const { flags } = await this.read(Status);
+    const session = await this.session(flags);
+    const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
+    const found = await status(dir, session.connection.credentials);
+    if (session.mode === 'human') session.write(await statusText(dir, found, session));
+    else writeJson(session, statusData(dir, found));
+    process.exitCode = found.ok ? exitCodes.ok : exitCodes.failed;
   }
 }

@@ -1,9 +1,21 @@
 /** `trib sync`: copies a live data set to another cluster. */
 
+import { join, resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, guardFlags, milliseconds, wholeNumber } from '../../cli/flags.ts';
-import { syncFlags } from '../../cli/sync-flags.ts';
+import { Journal } from '../../cli/journal.ts';
+import { proxyWords } from '../../cli/proxy-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import type { Session } from '../../cli/session.ts';
+import { type GivenSource, scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import { shellWord } from '../../core/shell-words.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import type { TribEvent } from '../../runtime/events.ts';
+import { warning } from '../../runtime/events.ts';
+import { output } from './lines.ts';
+import { releaseSource, sync } from './run.ts';
 
 export class Sync extends TribCommand {
   static override group = { name: 'data', position: 4 } as const;
@@ -17,7 +29,6 @@ export class Sync extends TribCommand {
     '<%= config.bin %> sync 127.0.0.1:7000 --from 127.0.0.1:6379 --cutover',
     '<%= config.bin %> sync --from 127.0.0.1:6379 --release',
   ];
-  static override strict = false;
   static override flags = {
     from: string({
       summary: 'The source: a node of a cluster, a server, or a Sentinel.',
@@ -65,10 +76,60 @@ export class Sync extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Sync);
-    const { runSync } = await import('./cli.ts');
-    await runSync(this.wordsOf(raw), flags, (endpoints, source) =>
-      this.session(flags, endpoints, { flags, source }),
-    );
+    const { flags, words } = await this.read(Sync);
+    const seeds = flags.release ? [] : seedsOf(words);
+    const given = await sourceOf(flags);
+    const session = await this.session(flags, seeds, given.source);
+    const { dir } = new Journal();
+    const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
+    const stateDir = ownDir ?? (dir && join(dir, 'sync'));
+    const question = flags.cutover
+      ? 'Do you want to sync, then stop all writes on the source?'
+      : 'Do you want to sync these keys?';
+    const runner = new Runner(session, flags.release ? { output } : { output, flags, question });
+    if (flags.release) return runner.run(releaseSource({ ...runner.options, ...given, stateDir }));
+    const request = {
+      ...{ ...given, ...scopeOf(flags), seeds },
+      until: flags.cutover ? 'cutover' : flags.once ? 'caught-up' : 'stopped',
+      replaceTarget: flags['replace-target'],
+      keysPerSecond: flags.rate,
+      cutoverTimeoutMs: flags['cutover-timeout'],
+      startOver: flags['start-over'],
+      stateDir,
+    } as const;
+    const events = sync({ ...runner.options, ...request });
+    await runner.run(withAdvice(events, stateDir !== undefined, releaseCommand(given, session, ownDir)));
   }
+}
+
+async function* withAdvice(
+  events: AsyncIterable<TribEvent>,
+  isSaved: boolean,
+  release: string,
+): AsyncIterable<TribEvent> {
+  if (!isSaved)
+    yield warning(
+      'Without HOME or --state-dir the progress is not saved, so another run will need --replace-target and a full copy.',
+    );
+  for await (const event of events) {
+    if (event.type !== 'synced' || event.cutover === null) yield event;
+    else yield { ...event, cutover: { ...event.cutover, release } };
+  }
+}
+
+function releaseCommand(
+  { source, fromMaster, tlsWords }: GivenSource,
+  { connection: { sourceCredentials, client } }: Session,
+  stateDir: string | undefined,
+): string {
+  const user = sourceCredentials?.username;
+  const words = [
+    ...['--from', source.map(formatAddress).join(',')],
+    ...(fromMaster === undefined ? [] : ['--from-master', fromMaster]),
+    ...(user === undefined ? [] : ['--from-user', user]),
+    ...proxyWords('--from-proxy', client?.sourceProxy),
+    ...tlsWords,
+    ...(stateDir === undefined ? [] : ['--state-dir', stateDir]),
+  ];
+  return `trib sync ${words.map(shellWord).join(' ')} --release`;
 }

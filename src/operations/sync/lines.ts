@@ -5,12 +5,25 @@ import type { Session } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
 import { counted } from '../../core/counted.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 
 /** A log gets a line for each phase, and then one of this many reports: one in 5 s. */
 const reportsPerLine = 20;
 
 export const output: Output = {
+  stop: {
+    from: 'planned',
+    stopping: 'Stopping the sync.\nPress Ctrl-C again to exit at once.',
+    stopped: 'Stopped. If a cutover has locked the source, --release unlocks it.',
+    repeat: {
+      whatIsLeft: 'The target no longer follows the source.',
+      how: ({ steps }) =>
+        stepsOf(steps, 'sync-keys').some(({ replaceTarget }) => replaceTarget)
+          ? 'To continue, run the same command again. Leave out --replace-target, or it gives up what others write until then.'
+          : 'To continue, run the same command again.',
+    },
+  },
   pipe: {
     checksQuietly: true,
     progress,

@@ -1,9 +1,12 @@
 /** `trib up`: starts a cluster on this machine. */
+
 import { boolean, integer, string } from '@oclif/core/flags';
-import { BareCommand, outputFlags, passwordFlags } from '../../cli/base-command.ts';
+import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { passwordFlags } from '../../cli/connection.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { engineOf } from './engine-flag.ts';
+import { startAndShow } from './foreground.ts';
 import { nodeTlsFlags, tlsOfNodes } from './tls-flags.ts';
 
 export class Up extends BareCommand {
@@ -81,8 +84,7 @@ export class Up extends BareCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Up);
-    const { runUp } = await import('./cli.ts');
+    const { flags, given } = await this.read(Up);
     if (flags.pass === '') {
       // An unset variable in a script must not start nodes without a password.
       throw new TribError('usage', '--pass is empty.', {
@@ -93,7 +95,7 @@ export class Up extends BareCommand {
     if (flags.pass !== undefined) process.title = 'trib up';
     // These files configure the nodes, not the connections of this process.
     const { tls, cert, key, cacert, ...others } = flags;
-    await runUp(await this.session(others, []), {
+    await startAndShow(await this.session(others), {
       masters: flags.masters,
       replicas: flags.replicas,
       sentinels: flags.sentinel ? (flags.sentinels ?? 3) : undefined,
@@ -105,7 +107,7 @@ export class Up extends BareCommand {
       keep: flags.keep,
       detach: flags.detach,
       tls: tlsOfNodes({ tls, cert, key, cacert }),
-      insisted: this.givenFlags(raw),
+      insisted: given,
     });
   }
 }

@@ -1,16 +1,10 @@
 /** TLS flags of `trib up`: they configure the nodes as well as the connections to them. */
+
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
+import type { FlagsOf } from '../../cli/flags.ts';
 import { TribError } from '../../core/errors.ts';
 import type { TlsChoice } from '../../local/tls.ts';
-
-/** Values of `nodeTlsFlags`. */
-export interface NodeTlsFlags {
-  readonly tls: boolean;
-  readonly cacert?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-}
 
 const helpGroup = 'TLS';
 const helpValue = 'FILE';
@@ -30,7 +24,7 @@ export const nodeTlsFlags = {
 };
 
 /** Throws a TribError ("usage") for conflicting flags. */
-export function tlsOfNodes({ tls, cacert, cert, key }: NodeTlsFlags): TlsChoice | undefined {
+export function tlsOfNodes({ tls, cacert, cert, key }: FlagsOf<typeof nodeTlsFlags>): TlsChoice | undefined {
   const given = Object.entries({ cacert, cert, key }).find(([, file]) => file !== undefined);
   if (!tls && given !== undefined) {
     throw new TribError('usage', `--${given[0]} needs --tls.`);

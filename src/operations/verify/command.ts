@@ -1,9 +1,15 @@
 /** `trib verify`: compares the data of a cluster with its source or a backup. */
 
+import { existsSync } from 'node:fs';
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
-import { syncFlags } from '../../cli/sync-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import { TribError } from '../../core/errors.ts';
+import { output } from './lines.ts';
+import { verify } from './run.ts';
 
 export class Verify extends TribCommand {
   static override group = { name: 'data', position: 5 } as const;
@@ -16,7 +22,6 @@ export class Verify extends TribCommand {
     "<%= config.bin %> verify 127.0.0.1:7000 --from 127.0.0.1:6379 --match 'user:*' --json",
     '<%= config.bin %> verify 127.0.0.1:7000 --from backups/today',
   ];
-  static override strict = false;
   static override flags = {
     from: string({
       summary: 'The source: a node of a cluster, a server, a Sentinel, or the folder of a backup.',
@@ -39,10 +44,22 @@ export class Verify extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Verify);
-    const { runVerify } = await import('./cli.ts');
-    await runVerify(this.wordsOf(raw), flags, (endpoints, source) =>
-      this.session(flags, endpoints, source && { flags, source }),
-    );
+    const { flags, words } = await this.read(Verify);
+    const seeds = seedsOf(words);
+    const { from = '' } = flags;
+    const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
+    const given = isFolder ? undefined : await sourceOf(flags);
+    if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
+    const request = {
+      seeds,
+      source: { dir: from },
+      partial: flags.partial,
+      ...given,
+      ...scopeOf(flags),
+      maxLagMs: flags['max-lag'],
+      ttlToleranceMs: flags['ttl-tolerance'],
+    };
+    const runner = new Runner(await this.session(flags, seeds, given?.source), { output, flags });
+    await runner.run(verify({ ...runner.options, ...request }));
   }
 }

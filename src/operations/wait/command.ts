@@ -1,8 +1,19 @@
 /** `trib wait`: waits until a cluster is ready. */
+
 import { option } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import type { Output } from '../../cli/views/output.ts';
+import { closing } from '../../cli/views/plan-lines.ts';
 import { conditions } from '../../cluster/readiness.ts';
+import { wait } from './run.ts';
+
+const output: Output = {
+  pipe: { finished: closing('The cluster is ready.') },
+  terminal: { ending: () => 'The cluster is ready after' },
+};
 
 export class Wait extends TribCommand {
   static override group = { name: 'inspect', position: 6 } as const;
@@ -14,7 +25,6 @@ export class Wait extends TribCommand {
     '<%= config.bin %> wait 127.0.0.1:7000',
     '<%= config.bin %> wait 127.0.0.1:7000 --for converged --for replicas --timeout 30000',
   ];
-  static override strict = false;
   static override flags = {
     for: option({
       summary: 'Condition to wait for: ok, converged or replicas. Can be given several times.',
@@ -34,8 +44,10 @@ export class Wait extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Wait);
-    const { runWait } = await import('./cli.ts');
-    await runWait(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Wait);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    const runner = new Runner(session, { output });
+    await runner.run(wait({ ...runner.options, seeds, for: flags.for, timeoutMs: flags.timeout }));
   }
 }

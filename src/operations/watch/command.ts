@@ -1,7 +1,18 @@
 /** `trib watch`: shows a live view of a cluster. */
+
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
+import { onSignals } from '../../cli/interrupts.ts';
+import { seedsOf } from '../../cli/seeds.ts';
+import type { Session } from '../../cli/session.ts';
+import { exitCodes } from '../../core/errors.ts';
+import { draw } from './draw.ts';
+import { eventLine, stateLine } from './json-line.ts';
+import { showLive } from './live.ts';
+import type { LoggedEvent } from './run/changes.ts';
+import type { WatchState } from './run/state.ts';
+import { watch } from './run/watch.ts';
 
 export class Watch extends TribCommand {
   static override group = { name: 'inspect', position: 2 } as const;
@@ -14,7 +25,6 @@ export class Watch extends TribCommand {
     '<%= config.bin %> watch 127.0.0.1:7000 --once',
     '<%= config.bin %> watch 127.0.0.1:7000 --json --interval 10',
   ];
-  static override strict = false;
   static override flags = {
     interval: seconds({
       summary: 'Time between updates.',
@@ -26,8 +36,59 @@ export class Watch extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, raw } = await this.parse(Watch);
-    const { runWatch } = await import('./cli.ts');
-    await runWatch(this.wordsOf(raw), flags, (endpoints) => this.session(flags, endpoints));
+    const { flags, words } = await this.read(Watch);
+    const seeds = seedsOf(words);
+    const session = await this.session(flags, seeds);
+    const end = new AbortController();
+    const stopListening = onSignals((name) => {
+      process.exitCode = name === 'SIGINT' ? exitCodes.interrupted : exitCodes.terminated;
+      end.abort();
+    });
+    const canDraw = session.isTerminal && process.env['TERM'] !== 'dumb';
+    const isOnce = flags.once || (session.mode === 'human' && !canDraw);
+    const states = watch({
+      seeds,
+      ...session.connection,
+      signal: end.signal,
+      checksFirst: isOnce,
+      intervalMs: flags.interval * 1000,
+    });
+    try {
+      if (session.mode !== 'human') await writeLines(states, session, isOnce, end);
+      else if (isOnce) await writeOnce(states, session);
+      else await showLive(states, session, end);
+    } finally {
+      stopListening();
+    }
+  }
+}
+
+async function writeOnce(states: AsyncIterable<WatchState>, session: Session): Promise<void> {
+  for await (const state of states) {
+    const frame = { width: session.width, height: Number.POSITIVE_INFINITY, scroll: 0, isLive: false };
+    session.write(
+      `${draw(state, frame, session.paint)
+        .lines.map((line) => line.trimEnd())
+        .join('\n')}\n`,
+    );
+    return;
+  }
+}
+
+async function writeLines(
+  states: AsyncIterable<WatchState>,
+  { mode, write }: Session,
+  isOnce: boolean,
+  end: AbortController,
+): Promise<void> {
+  // The reader of the pipe may exit.
+  process.stdout.on('error', () => end.abort());
+  let last: LoggedEvent | undefined;
+  for await (const state of states) {
+    const since = state.events.slice(last === undefined ? 0 : state.events.lastIndexOf(last) + 1);
+    last = state.events.at(-1);
+    if (mode === 'json') write(`${stateLine(state, since)}\n`);
+    else for (const event of since) write(`${eventLine(event)}\n`);
+    if (isOnce) return;
   }
 }

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { play } from '../../../src/cli/play.ts';
+import { Asker } from '../../../src/cli/ask.ts';
+import { Runner } from '../../../src/cli/runner.ts';
 import type { Session } from '../../../src/cli/session.ts';
 import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { planLines } from '../../../src/cli/views/terminal/plans.ts';
@@ -75,20 +76,22 @@ describe('lines on a terminal', () => {
 
   it('do not count the time until the operator answers', async () => {
     const time = vi.spyOn(systemClock, 'monotonicMs').mockReturnValue(0);
-    const approve = async (): Promise<boolean> => {
+    vi.spyOn(Asker.prototype, 'confirm').mockImplementation(async () => {
       time.mockReturnValue(30_000);
       return true;
-    };
+    });
     const topology = clusterOf(threeMasters);
     const plan = planDelNode(clusterOf([...threeMasters, { number: 4 }]), {
       nodeId: idOf(4),
       drain: false,
       options: defaultMoveOptions,
     });
-    await play(session, { output: failoverOutput, approve }, async function* (options) {
-      await options.approve?.(plan, topology);
+    const runner = new Runner(session, { output: failoverOutput, question: 'Proceed?' });
+    async function* operation() {
+      await runner.options.approve?.(plan, topology);
       yield finished;
-    });
+    }
+    await runner.run(operation());
     expect(written.join('')).toBe('✔ The replica is now the master in 2.0 s\n');
   });
 

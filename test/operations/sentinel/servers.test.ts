@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withoutPasswords } from '../../../src/operations/call/cli.ts';
+import { withoutPasswords } from '../../../src/operations/call/command.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { countKeys, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';

@@ -27,7 +27,7 @@ export function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
  * Applies the plan again, from its file or from the journal; finished steps are skipped. `accessWords` are the
  * connection flags of this run. `journalCommand` is "fix" if the plan could not be saved.
  */
-export function goOnCommand(
+export function commandToContinue(
   plan: Plan,
   planFile: string | undefined,
   accessWords: readonly string[],
@@ -35,7 +35,5 @@ export function goOnCommand(
 ): string {
   const command =
     planFile === undefined ? `${journalCommand} ${seedsOf(plan)}` : `apply ${shellWord(planFile)}`;
-  // The command may contain secrets.
-  const exec = plan.operation === 'restart' ? ['--exec COMMAND'] : [];
-  return ['trib', command, '--yes', ...accessWords.map(shellWord), ...exec].join(' ');
+  return ['trib', command, '--yes', ...accessWords.map(shellWord)].join(' ');
 }

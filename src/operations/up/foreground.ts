@@ -1,13 +1,16 @@
-/** Runs `trib up`: starts the cluster and, without --detach, stops it after a signal. */
+/** Starts a local cluster, shows it and, without --detach, stops it after a signal. */
 
+import { once } from 'node:events';
 import { resolve } from 'node:path';
+import { onSignals, type SignalName, signalCodes } from '../../cli/interrupts.ts';
 import type { Session } from '../../cli/session.ts';
+import { writeJson } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { counted } from '../../cli/views/terminal/text.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { systemClock } from '../../core/clock.ts';
-import { exitCodes, TribError } from '../../core/errors.ts';
+import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import { down } from '../../local/down.ts';
 import { removeIfEmpty, withLock } from '../../local/lock.ts';
@@ -20,7 +23,7 @@ import { downText, localClusterData, type UpSummary, upText } from './lines.ts';
 import { type UpRequest, up } from './run.ts';
 import { clusterToContinue } from './run-again.ts';
 
-export interface UpFlags extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credentials'> {
+export interface UpSettings extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credentials'> {
   readonly dir: string | undefined;
   readonly detach: boolean;
   /** Names of the flags that were given, as opposed to defaults. */
@@ -30,18 +33,17 @@ export interface UpFlags extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credential
 /** The summary replaces the plan and the check. */
 const output: Output = { findings: 'hidden', pipe: { planned: () => [], stepStarted } };
 
-const endings = { SIGINT: exitCodes.interrupted, SIGTERM: exitCodes.terminated, SIGHUP: 129 } as const;
-type Ending = keyof typeof endings;
-
-export async function runUp(session: Session, flags: UpFlags): Promise<void> {
+export async function startAndShow(session: Session, flags: UpSettings): Promise<void> {
   const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
-  const { credentials } = session;
+  const { credentials } = session.connection;
   if (credentials?.username !== undefined) refuseUserName(credentials.username);
   const ownsDir = ensureDir(dir);
-  const signals = new Endings();
+  const stopping = new AbortController();
+  // The reason of the abort is the name of the first signal.
+  const stopListening = onSignals((name) => stopping.abort(name));
+  const { signal } = stopping;
   try {
     const startMs = systemClock.monotonicMs();
-    const { signal } = signals.abort;
     const startOrContinue = async () => {
       const former = clusterToContinue({ ...flags, dir });
       if (former !== undefined) refuseOtherLayout(dir, former, flags);
@@ -54,20 +56,16 @@ export async function runUp(session: Session, flags: UpFlags): Promise<void> {
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
     if (session.mode === 'human') session.write(await upText(summary, session));
-    if (session.mode === 'json') {
-      session.write(
-        `${JSON.stringify({ ok: true, ...localClusterData(dir, made.cluster) }, undefined, 2)}\n`,
-      );
-    }
+    if (session.mode === 'json') writeJson(session, { ok: true, ...localClusterData(dir, made.cluster) });
     if (made.detach) for (const node of made.processes) node.release();
-    else await runUntilSignal(session, dir, made.processes, signals);
+    else await runUntilSignal(session, dir, made.processes, signal);
   } catch (error) {
     // A signal during the start: the nodes are stopped already.
     if (!(error instanceof TribError) || error.code !== 'interrupted') throw error;
     session.writeError(`${error.message}\n`);
-    process.exitCode = endings[signals.ending ?? 'SIGINT'];
+    process.exitCode = exitCodeAfter(signal);
   } finally {
-    signals.close();
+    stopListening();
     if (ownsDir) removeIfEmpty(dir);
   }
 }
@@ -107,7 +105,7 @@ async function start(
 }
 
 /** Refuses flags that differ from the settings of an existing cluster, which cannot change. */
-function refuseOtherLayout(dir: string, former: LocalCluster, { insisted, ...flags }: UpFlags): void {
+function refuseOtherLayout(dir: string, former: LocalCluster, { insisted, ...flags }: UpSettings): void {
   const { nodes, kept, masterName, starting } = former;
   const { nodeTimeoutMs, replicas = flags.replicas } = kept ?? former.inMemory ?? flags;
   // A half-made cluster lacks some of its nodes.
@@ -151,7 +149,7 @@ async function runUntilSignal(
   session: Session,
   dir: string,
   processes: readonly RunningNode[],
-  signals: Endings,
+  signal: AbortSignal,
 ): Promise<void> {
   const reported = new Set<number>();
   const watch = systemClock.every(100, () => {
@@ -162,38 +160,13 @@ async function runUntilSignal(
       session.writeError(`The node on port ${port} has exited (${how}).\n`);
     }
   });
-  const ending = await signals.received;
+  if (!signal.aborted) await once(signal, 'abort');
   watch.cancel();
   const ended = await down(dir, systemClock);
   if (session.mode === 'human') session.write(downText(dir, ended));
-  process.exitCode = endings[ending];
+  process.exitCode = exitCodeAfter(signal);
 }
 
-/** The signals that end `trib up`. */
-class Endings {
-  readonly abort = new AbortController();
-  readonly received: Promise<Ending>;
-  ending: Ending | undefined;
-  readonly #listeners: (readonly [Ending, () => void])[];
-
-  constructor() {
-    let onSignal: (ending: Ending) => void = () => {};
-    this.received = new Promise((resolvePromise) => {
-      onSignal = resolvePromise;
-    });
-    const names = Object.keys(endings) as Ending[];
-    this.#listeners = names.map((name) => {
-      const listener = (): void => {
-        this.ending ??= name;
-        this.abort.abort();
-        onSignal(name);
-      };
-      process.on(name, listener);
-      return [name, listener] as const;
-    });
-  }
-
-  close(): void {
-    for (const [name, listener] of this.#listeners) process.off(name, listener);
-  }
+function exitCodeAfter({ reason = 'SIGINT' }: AbortSignal): number {
+  return signalCodes[reason as SignalName];
 }

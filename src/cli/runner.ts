@@ -1,0 +1,195 @@
+/**
+ * Runs an operation for a command: passes its events to the view, and answers, signals and keys to the operation, and
+ * sets the exit code. If the operation ends early, the output says what is left and how to continue.
+ */
+
+import type { Topology } from '../cluster/topology.ts';
+import { systemClock } from '../core/clock.ts';
+import { exitCodes } from '../core/errors.ts';
+import type { Plan } from '../plan/plan.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { type Finished, note, type TribEvent, unchanged, warning } from '../runtime/events.ts';
+import type { OperationOptions } from '../runtime/options.ts';
+import { Pace } from '../runtime/pace.ts';
+import type { WaitForNodesOptions } from '../runtime/wait-for-nodes.ts';
+import { Asker } from './ask.ts';
+import { approvesAll } from './environment.ts';
+import { type ChangeFlags, changeOptionsOf } from './flags.ts';
+import { Interrupts } from './interrupts.ts';
+import { Journal } from './journal.ts';
+import { PaceKeys } from './pace-keys.ts';
+import { writePlan } from './plan-store.ts';
+import { withFields } from './report-error.ts';
+import { RunRecord } from './run-record.ts';
+import type { Session } from './session.ts';
+import { tolerateLostOutput } from './standard-streams.ts';
+import type { Output } from './views/output.ts';
+import { accountNotes, preflightNotes } from './views/safety-notes.ts';
+import { type View, viewFor } from './views/view.ts';
+
+interface Setup {
+  readonly output: Output;
+  readonly flags?: ChangeFlags;
+  /** Asked before the first change; ends with a question mark. Without it the plan is approved. */
+  readonly question?: string | undefined;
+  /** The question as scripts that answer through a pipe expect it; by default it ends with " (yes/no)? ". */
+  readonly questionOnPipe?: string;
+  /** The file that the plan was read from. */
+  readonly planOrigin?: string | undefined;
+}
+
+/** The request of an operation throws this to end it with success, where redis-cli succeeds without a change. */
+export class NothingToDo extends Error {
+  readonly operation: Finished['operation'];
+
+  /** `state`: a sentence. */
+  constructor(operation: Finished['operation'], state: string) {
+    super(state);
+    this.operation = operation;
+  }
+}
+
+export class Runner {
+  /** The command adds its own options to these, and passes the events of its operation to `run`. */
+  readonly options: OperationOptions & WaitForNodesOptions;
+  /** The cluster as the operation last checked it. */
+  checked: Topology | undefined;
+  readonly #session: Session;
+  readonly #setup: Setup;
+  readonly #pace = new Pace(undefined, systemClock);
+  readonly #journal = new Journal();
+  readonly #record: RunRecord;
+  readonly #interrupts: Interrupts;
+  #view: View = { show() {}, pause() {} };
+  /** How long the operator took to answer. */
+  #answerMs = 0;
+  #hasGivenWay = false;
+  /** Shown last, where a success would be read. */
+  readonly #doubts: string[] = [];
+  #howToContinue: readonly string[] = [];
+
+  constructor(session: Session, setup: Setup) {
+    const { output, flags = {}, question, planOrigin } = setup;
+    this.#session = session;
+    this.#setup = setup;
+    this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
+    this.#interrupts = new Interrupts({
+      texts: output.stop,
+      show: (text) => {
+        this.#view.pause();
+        session.writeError(`${text}\n`);
+      },
+      howToContinue: () => this.#record.howToContinue(this.#record.left),
+    });
+    const asks = question !== undefined && !flags.yes && !approvesAll(process.env);
+    this.options = {
+      ...session.connection,
+      ...changeOptionsOf(flags),
+      signal: this.#interrupts.signal,
+      pace: this.#pace,
+      savePlan: (plan) => this.#save(plan),
+      approve: asks ? () => this.#confirm(question) : undefined,
+    };
+  }
+
+  /** Throws what the operation throws. */
+  async run(events: AsyncIterable<TribEvent>): Promise<void> {
+    const session = this.#session;
+    const record = this.#record;
+    const view = await viewFor(session, this.#setup.output);
+    this.#view = view;
+    const keys =
+      session.canAsk && session.isTerminal
+        ? new PaceKeys(this.#pace, (text) => view.show(note(text)))
+        : undefined;
+    this.#interrupts.listen();
+    try {
+      for await (const event of unlessNothingToDo(events)) {
+        this.#interrupts.saw(event);
+        if (this.#interrupts.hasWorkBegun) tolerateLostOutput();
+        keys?.saw(event);
+        record.saw(event);
+        if (event.type === 'checked') this.checked = event.topology;
+        for (const shown of this.#toShow(event)) view.show(shown);
+      }
+    } catch (error) {
+      throw withFields(record.explain(error), view.reports);
+    } finally {
+      for (const doubt of this.#doubts) view.show(warning(doubt));
+      view.pause();
+      keys?.stop();
+      this.#interrupts.close();
+    }
+    if (session.mode === 'human' && this.#howToContinue.length > 0)
+      session.writeError(`${this.#howToContinue.join('\n')}\n`);
+    const { finished, planFile } = record;
+    process.exitCode = exitCodeAfter(finished, this.#interrupts.exitCode);
+    if (finished?.outcome === 'done' && planFile !== undefined && this.#journal.holds(planFile))
+      this.#journal.remove(planFile);
+  }
+
+  /** Adds what only the command line knows, and words some events as notes for people. */
+  #toShow(event: TribEvent): TribEvent[] {
+    if (event.type === 'interrupted') {
+      this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];
+      return [{ ...event, goOn: this.#record.commandsToContinue(event.left) }];
+    }
+    if (event.type === 'finished' && this.#session.isTerminal)
+      return [{ ...event, tookMs: Math.max(0, event.tookMs - this.#answerMs) }];
+    if (this.#session.mode !== 'human') return [event];
+    if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
+    if (event.type === 'accounted') {
+      if (event.doubt !== undefined) this.#doubts.push(event.doubt);
+      return accountNotes(event);
+    }
+    if (event.type !== 'giving-way' || event.nodes.length === 0 || this.#hasGivenWay) return [event];
+    this.#hasGivenWay = true;
+    return [note(givingWay(event)), event];
+  }
+
+  /** Saves the plan in the file of --plan, or else in the journal. */
+  async #save(plan: Plan): Promise<string | undefined> {
+    const { planOrigin, flags } = this.#setup;
+    if (planOrigin !== undefined) return undefined;
+    if (flags?.plan !== undefined) {
+      this.#record.planFile = await writePlan(flags.plan, plan);
+      return flags.plan;
+    }
+    if (this.options.dryRun) return undefined;
+    const kept = await this.#journal.keep(plan, this.#record.topology);
+    if ('file' in kept) this.#record.planFile = kept.file;
+    else this.#view.show(warning(cannotKeep(this.#journal.dir, kept.reason)));
+    return undefined;
+  }
+
+  async #confirm(question: string): Promise<boolean> {
+    this.#view.pause();
+    const askedMs = systemClock.monotonicMs();
+    const answer = await new Asker(this.#session).confirm(question, this.#setup.questionOnPipe);
+    this.#answerMs += systemClock.monotonicMs() - askedMs;
+    return answer;
+  }
+}
+
+async function* unlessNothingToDo(events: AsyncIterable<TribEvent>): AsyncGenerator<TribEvent, void> {
+  try {
+    yield* events;
+  } catch (error) {
+    if (!(error instanceof NothingToDo)) throw error;
+    yield* unchanged(error.operation, error.message, 0);
+  }
+}
+
+function givingWay({ nodes, maxLoadPercent }: TribEvent & { type: 'giving-way' }): string {
+  return `Giving way to the clients of ${nodes.map(formatAddress).join(', ')}: trib takes at most ${maxLoadPercent}% of a busy master's time (--max-load).`;
+}
+
+function cannotKeep(dir: string | undefined, reason: string): string {
+  const where = dir === undefined ? '' : ` in ${dir}`;
+  return `Cannot save the plan${where}: ${reason}. If this run is interrupted, "trib resume" will not find it. To save the plan elsewhere, use --plan FILE.`;
+}
+
+function exitCodeAfter(finished: Finished | undefined, signalCode: number | undefined): number {
+  if (finished?.outcome === 'interrupted') return signalCode ?? exitCodes.interrupted;
+  return finished?.ok === true ? exitCodes.ok : exitCodes.failed;
+}

@@ -1,0 +1,78 @@
+import type { Unfinished } from '../../cli/journal.ts';
+import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
+import type { Session } from '../../cli/session.ts';
+import { ifFailed } from '../../client/command.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+import { followFailovers } from '../../plan/follow-failovers.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
+import { look } from '../check/run.ts';
+
+/** A plan compared with the current cluster. */
+export interface Candidate extends Unfinished {
+  /** Undefined if the cluster does not answer. */
+  readonly left: Left | undefined;
+  /** True if slots outside the plan have changed owners since it was started. */
+  readonly hasChanged: boolean;
+}
+
+export function isDone({ plan, left }: Candidate): boolean {
+  // These steps restore settings, and the cluster does not show whether that is done.
+  const setsBack = plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'replica-migration');
+  // A node with a new run ID may still be loading, or have lost its keys.
+  return left?.steps === 0 && !setsBack && plan.operation !== 'restart';
+}
+
+function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
+  if (topology === undefined) return { ...entry, left: undefined, hasChanged: false };
+  const now = unmovedSlots(entry.plan, topology);
+  const hasChanged = entry.otherSlots !== undefined && entry.otherSlots.join() !== now.join();
+  // Restarted nodes may have left all addresses of the plan.
+  const plan = entry.plan.operation === 'restart' ? { ...entry.plan, seed: topology.seed } : entry.plan;
+  return { ...entry, plan, left: leftOf(followFailovers(plan, topology), topology), hasChanged };
+}
+
+/** Plans for the cluster, matched by node ID, since addresses may be reused. */
+export async function ofCluster(
+  plans: readonly Unfinished[],
+  seeds: readonly Endpoint[],
+  session: Session,
+): Promise<Candidate[]> {
+  // If the given node has failed, query the other nodes of its plan.
+  const names = new Set(seeds.map(formatAddress));
+  const others = plans
+    .map(({ plan }) => addressesIn(plan))
+    .filter((addresses) => addresses.some((address) => names.has(formatAddress(address))));
+  const topology = await topologyOf([...seeds, ...others.flat()], session);
+  const ids = new Set(topology?.nodes.map(({ id }) => id));
+  return plans
+    .filter(({ plan }) => nodesInPlan(plan).some(({ id }) => ids.has(id)))
+    .map((entry) => beside(entry, topology));
+}
+
+/** Compares each plan with its own cluster, if that answers. */
+export async function besideTheirClusters(
+  plans: readonly Unfinished[],
+  session: Session,
+): Promise<Candidate[]> {
+  return Promise.all(
+    plans.map(async (entry) => {
+      const nodes = nodesInPlan(entry.plan);
+      const topology = await topologyOf(addressesIn(entry.plan), session).catch(ifFailed(undefined));
+      const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
+      return beside(entry, isSame ? topology : undefined);
+    }),
+  );
+}
+
+function addressesIn(plan: Plan): Address[] {
+  return [plan.seed, ...(plan.listed ?? []), ...nodesInPlan(plan).map(({ address }) => address)];
+}
+
+async function topologyOf(seeds: readonly Address[], { connection }: Session): Promise<Topology | undefined> {
+  for await (const event of look({ seeds, ...connection })) {
+    if (event.type === 'surveyed') return event.topology;
+  }
+  return undefined;
+}
