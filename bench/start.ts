@@ -50,7 +50,7 @@ export async function startRows(): Promise<Row[]> {
     ]);
     return [
       aboveRow('trib --version', version, bare, 40),
-      aboveRow('trib check, six healthy nodes', check, bare, 60),
+      aboveRow('trib check, six healthy nodes', check, bare, 120),
     ];
   } finally {
     await servers.stop();

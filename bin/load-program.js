@@ -1,7 +1,8 @@
-// Loads a program of dist/programs. Keeps its compiled code in the user's cache folder, for a faster start.
-// NODE_DISABLE_COMPILE_CACHE=1 turns that off, as for the cache of Node.js itself.
+// Loads a program of dist/programs. Keeps its compiled code in the user's cache folder, unless
+// NODE_DISABLE_COMPILE_CACHE is set. Node.js does that itself from 22.8 on. For older releases this file does it,
+// because compiling takes a third of the time of a short command.
 const fs = require('node:fs');
-const { createRequire } = require('node:module');
+const { createRequire, enableCompileCache } = require('node:module');
 const { homedir } = require('node:os');
 const { dirname, isAbsolute, join } = require('node:path');
 const { Script } = require('node:vm');
@@ -11,25 +12,32 @@ const USAGE_ERROR = 2;
 const CHECKSUM_BYTES = 4;
 const MONTH_MS = 30 * 24 * 3600 * 1000;
 
-function cacheFolder() {
+function systemCacheFolder() {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
-  if (XDG_CACHE_HOME) return join(XDG_CACHE_HOME, 'trib');
-  if (process.platform === 'win32') return join(LOCALAPPDATA ?? homedir(), 'trib');
-  return join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache', 'trib');
+  if (XDG_CACHE_HOME) return XDG_CACHE_HOME;
+  if (process.platform === 'win32') return LOCALAPPDATA ?? homedir();
+  return join(homedir(), process.platform === 'darwin' ? 'Library/Caches' : '.cache');
 }
 
-/**
- * The name tells apart the releases of Node.js, and all files that were ever installed at the path. Undefined for a
- * user without a home folder.
- */
-function cacheFile(name, { ino, size, ctimeMs }) {
-  const program = [ino, size, Math.trunc(ctimeMs)].map((number) => number.toString(36)).join('-');
+/** Creates the folder if it is missing. Undefined if that fails, as for a user without a home folder. */
+function cacheFolder() {
   try {
-    const path = join(cacheFolder(), `${name}-${process.version}-${process.arch}-${program}`);
-    return isAbsolute(path) ? path : undefined;
+    const folder = join(systemCacheFolder(), 'trib');
+    if (!isAbsolute(folder)) return undefined;
+    // With `recursive`, mkdirSync() never returns for some folders of the system.
+    for (const path of [dirname(folder), folder])
+      if (!fs.existsSync(path)) fs.mkdirSync(path, { mode: 0o700 });
+    return folder;
   } catch {
     return undefined;
   }
+}
+
+/** Tells apart the releases of Node.js, and all files that were ever installed at the path. */
+function versionOf(filename) {
+  const { ino, size, ctimeMs } = fs.statSync(filename);
+  const file = [ino, size, Math.trunc(ctimeMs)].map((number) => number.toString(36));
+  return [process.version, process.arch, ...file].join('-');
 }
 
 function checksumOf(code) {
@@ -58,16 +66,10 @@ function removeOld(folder) {
   }
 }
 
-/** Creates at most two levels. With `recursive`, mkdirSync() never returns for some folders of the system. */
-function makeFolder(folder) {
-  for (const path of [dirname(folder), folder]) if (!fs.existsSync(path)) fs.mkdirSync(path, { mode: 0o700 });
-}
-
 /** Other programs may read or write the file at the same time. */
 function save(path, script) {
   const temporary = `${path}.${process.pid}`;
   try {
-    makeFolder(dirname(path));
     const file = fs.openSync(temporary, 'w', 0o600);
     try {
       const code = script.createCachedData();
@@ -83,6 +85,23 @@ function save(path, script) {
   }
 }
 
+/** Like require(), with the compiled code in the file `cache`. */
+function requireCached(filename, cache) {
+  const cachedData = read(cache);
+  const script = new Script(
+    `(function (exports, require, module, __filename, __dirname) {${fs.readFileSync(filename, 'utf8')}\n})`,
+    { filename, cachedData },
+  );
+  const program = { exports: {} };
+  script.runInThisContext()(program.exports, createRequire(filename), program, filename, dirname(filename));
+  // At the end, the functions that this run needed are compiled. After a wrong command line, those are hardly any.
+  if (cachedData === undefined || script.cachedDataRejected)
+    process.once('exit', (code) => {
+      if (code !== USAGE_ERROR) save(cache, script);
+    });
+  return program.exports;
+}
+
 /** Node.js would print the line of the error, which in a built program is thousands of characters of code. */
 function reportCrash(error) {
   const lines = String(error?.stack ?? error).split('\n');
@@ -96,24 +115,13 @@ function reportCrash(error) {
 module.exports = function loadProgram(name, use) {
   process.on('uncaughtException', reportCrash);
   const filename = join(__dirname, `../dist/programs/${name}.cjs`);
-  if (process.env.NODE_DISABLE_COMPILE_CACHE) return require(filename);
-  const cache = cacheFile(use === undefined ? name : `${name}-${use}`, fs.statSync(filename));
-  if (cache === undefined) return require(filename);
-  const cachedData = read(cache);
-  // The build writes ASCII only, and latin1 is decoded fastest.
-  const script = new Script(
-    `(function (exports, require, module, __filename, __dirname) {${fs.readFileSync(filename, 'latin1')}\n})`,
-    { filename, cachedData },
-  );
-  const ownRequire = createRequire(filename);
-  // oclif requires the program too, and must get the same module.
-  const program = { exports: {}, id: filename, filename, loaded: true, children: [], paths: [] };
-  require.cache[filename] = program;
-  script.runInThisContext()(program.exports, ownRequire, program, filename, dirname(filename));
-  // At the end, the functions that this run needed are compiled. After a wrong command line, those are hardly any.
-  if (cachedData === undefined || script.cachedDataRejected)
-    process.once('exit', (code) => {
-      if (code !== USAGE_ERROR) save(cache, script);
-    });
-  return program.exports;
+  const folder = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : cacheFolder();
+  if (folder === undefined) return require(filename);
+  if (enableCompileCache === undefined) {
+    const parts = use === undefined ? [name] : [name, use];
+    return requireCached(filename, join(folder, [...parts, versionOf(filename)].join('-')));
+  }
+  // Its default is in the temporary folder, which other users can write to.
+  enableCompileCache(folder);
+  return require(filename);
 };

@@ -1,9 +1,19 @@
 #!/usr/bin/env node
 // The entry of `trib`. What can be answered without loading the command line's machinery is answered here.
+const { homedir } = require('node:os');
 const { join } = require('node:path');
 
 const words = process.argv.slice(2);
 const [first = ''] = words;
+
+/** oclif asks for the home folder while it is loaded. Without HOME, that throws for an unknown user ID. */
+function allowUnknownUser() {
+  try {
+    homedir();
+  } catch {
+    process.env.HOME = '';
+  }
+}
 
 if (first === '--version' || first === '-v') {
   const { name, version } = require('../package.json');
@@ -14,6 +24,7 @@ if (first === '--version' || first === '-v') {
   });
   process.stdout.write(`${name}/${version} ${process.platform}-${process.arch} node-${process.version}\n`);
 } else {
+  allowUnknownUser();
   const isCommand = /^[a-z][a-z-]*$/.test(first) && !words.includes('--help');
   const { main } = require('./load-program.js')('trib', isCommand ? first : undefined);
   main(join(__dirname, '..'));

@@ -1,6 +1,6 @@
-/** The program `trib`, for bin/run.js and oclif. It is built as one file, because Node.js loads that fastest. */
+/** The program `trib`, for bin/run.js and scripts/all-commands.mjs. */
 import { main as runMain } from './cli/main.ts';
-import * as commands from './operations/index.ts';
+import { commands } from './operations/index.ts';
 
 export { commands };
 

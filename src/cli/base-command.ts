@@ -23,7 +23,8 @@ export const outputFlags = {
 export abstract class BareCommand extends Command {
   declare static group?: HelpGroup;
   /** Set by main.ts if the command line was one for redis-cli. */
-  declare dialect?: Dialect;
+  declare static dialect: Dialect | undefined;
+  protected readonly dialect = BareCommand.dialect;
 
   /** Parses the command line. `words` are its arguments in order; `given` names the flags that are not defaults. */
   protected async read<Own extends object, Base extends object>(

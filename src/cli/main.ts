@@ -2,39 +2,22 @@
  * Entry point of the command line: translates command lines for redis-cli and redis-trib.rb, runs the command or shows
  * its help, and reports unknown commands.
  */
+import { modeOfWords } from './session.ts';
+import { failureOf, reportFailure } from './report-error.ts';
 import type { Command } from '@oclif/core/command';
-import type { Config } from '@oclif/core/config';
 import { exitCodes, TribError } from '../core/errors.ts';
+import { BareCommand } from './base-command.ts';
 import { givenPasswords } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './dialects/redis-cli.ts';
 import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
 import { surviveHangup } from './interrupts.ts';
+import { commandOptions } from './oclif-config.ts';
 import { exitAfterOutput, guardStreams } from './standard-streams.ts';
 
-/**
- * What oclif needs to run a command. Its own Config also reads the data of all commands and looks for plugins and their
- * hooks, which takes longer than the rest of the start.
- */
-function quickConfig(root: string): Config {
-  const needed: Partial<Config> = {
-    bin: 'trib',
-    options: { root },
-    topicSeparator: ':',
-    scopedEnvVarKeys: () => [],
-    runHook: async () => ({ successes: [], failures: [] }),
-  };
-  return needed as Config;
-}
-
-/** The commands by name. */
-export type Commands = Readonly<Record<string, CommandClass>>;
-
-interface CommandClass {
-  id: string;
-  new (argv: string[], config: Config): Command;
-}
+/** For the name of each command, a function that loads its class. */
+export type Commands = Readonly<Record<string, () => Promise<Command.Class>>>;
 
 /** `root` is the folder of this package. Exits the process after all output is written. */
 export async function main(commands: Commands, root: string): Promise<void> {
@@ -54,9 +37,7 @@ export async function main(commands: Commands, root: string): Promise<void> {
 }
 
 async function report(error: unknown, words: readonly string[]): Promise<void> {
-  const { failureOf, reportFailure } = await import('./report-error.ts');
-  const mode = words.includes('--json') ? 'json' : words.includes('--events') ? 'events' : 'human';
-  await reportFailure(failureOf(error, [...givenPasswords, ...secretsOf(process.env)]), mode);
+  await reportFailure(failureOf(error, [...givenPasswords, ...secretsOf(process.env)]), modeOfWords(words));
 }
 
 /** Reports errors of timers and listeners like any other, and exits at once: the operation must not go on. */
@@ -81,16 +62,17 @@ async function runCommand(
   const words = end < 0 ? argv : argv.slice(0, end);
   const asksHelp = argv.length === 0 || argv[0] === 'help' || words.includes('--help');
   const [name, ...rest] = asksHelp ? words.filter((word) => word !== 'help' && !word.startsWith('-')) : argv;
-  const Found = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (name !== undefined && Found === undefined) throw await unknownCommand(name, Object.keys(commands));
-  if (asksHelp || name === undefined || Found === undefined) {
+  const load = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
+  if (name !== undefined && load === undefined) throw await unknownCommand(name, Object.keys(commands));
+  if (asksHelp || name === undefined || load === undefined) {
     const { showHelp } = await import('./help.ts');
     await showHelp(name, root);
     return;
   }
+  const Found = await load();
   Found.id = name;
-  const command = Object.assign(new Found(rest, quickConfig(root)), { dialect });
-  await (command as unknown as { _run(): Promise<void> })._run();
+  BareCommand.dialect = dialect;
+  await Found.run(rest, await commandOptions(root));
 }
 
 /** Returns the arguments for trib, or none after printing the help. */

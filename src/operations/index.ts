@@ -1,35 +1,37 @@
-/** The commands of trib, exported under their names. */
-export { AddNode as 'add-node' } from './add-node/command.ts';
-export { Apply as apply } from './apply/command.ts';
-export { Backup as backup } from './backup/command.ts';
-export { Call as call } from './call/command.ts';
-export { Check as check } from './check/command.ts';
-export { Completion as completion } from './completion/command.ts';
-export { Create as create } from './create/command.ts';
-export { DelNode as 'del-node' } from './del-node/command.ts';
-export { Diff as diff } from './diff/command.ts';
-export { Down as down } from './down/command.ts';
-export { Drain as drain } from './drain/command.ts';
-export { Export as export } from './export/command.ts';
-export { Failover as failover } from './failover/command.ts';
-export { Fix as fix } from './fix/command.ts';
-export { Import as import } from './import/command.ts';
-export { Info as info } from './info/command.ts';
-export { Locate as locate } from './locate/command.ts';
-export { Node as node } from './node/command.ts';
-export { Nodes as nodes } from './nodes/command.ts';
-export { Pace as pace } from './pace/command.ts';
-export { Rebalance as rebalance } from './rebalance/command.ts';
-export { ReplaceNode as 'replace-node' } from './replace-node/command.ts';
-export { Reshard as reshard } from './reshard/command.ts';
-export { Restart as restart } from './restart/command.ts';
-export { Restore as restore } from './restore/command.ts';
-export { Resume as resume } from './resume/command.ts';
-export { SetTimeout as 'set-timeout' } from './set-timeout/command.ts';
-export { Slots as slots } from './slots/command.ts';
-export { Status as status } from './status/command.ts';
-export { Sync as sync } from './sync/command.ts';
-export { Up as up } from './up/command.ts';
-export { Verify as verify } from './verify/command.ts';
-export { Wait as wait } from './wait/command.ts';
-export { Watch as watch } from './watch/command.ts';
+/** The commands of trib by name. Each is loaded only when it is run. */
+export const commands = {
+  'add-node': async () => (await import('./add-node/command.ts')).AddNode,
+  apply: async () => (await import('./apply/command.ts')).Apply,
+  backup: async () => (await import('./backup/command.ts')).Backup,
+  call: async () => (await import('./call/command.ts')).Call,
+  check: async () => (await import('./check/command.ts')).Check,
+  completion: async () => (await import('./completion/command.ts')).Completion,
+  create: async () => (await import('./create/command.ts')).Create,
+  'del-node': async () => (await import('./del-node/command.ts')).DelNode,
+  diff: async () => (await import('./diff/command.ts')).Diff,
+  down: async () => (await import('./down/command.ts')).Down,
+  drain: async () => (await import('./drain/command.ts')).Drain,
+  export: async () => (await import('./export/command.ts')).Export,
+  failover: async () => (await import('./failover/command.ts')).Failover,
+  fix: async () => (await import('./fix/command.ts')).Fix,
+  import: async () => (await import('./import/command.ts')).Import,
+  info: async () => (await import('./info/command.ts')).Info,
+  locate: async () => (await import('./locate/command.ts')).Locate,
+  node: async () => (await import('./node/command.ts')).Node,
+  nodes: async () => (await import('./nodes/command.ts')).Nodes,
+  pace: async () => (await import('./pace/command.ts')).Pace,
+  rebalance: async () => (await import('./rebalance/command.ts')).Rebalance,
+  'replace-node': async () => (await import('./replace-node/command.ts')).ReplaceNode,
+  reshard: async () => (await import('./reshard/command.ts')).Reshard,
+  restart: async () => (await import('./restart/command.ts')).Restart,
+  restore: async () => (await import('./restore/command.ts')).Restore,
+  resume: async () => (await import('./resume/command.ts')).Resume,
+  'set-timeout': async () => (await import('./set-timeout/command.ts')).SetTimeout,
+  slots: async () => (await import('./slots/command.ts')).Slots,
+  status: async () => (await import('./status/command.ts')).Status,
+  sync: async () => (await import('./sync/command.ts')).Sync,
+  up: async () => (await import('./up/command.ts')).Up,
+  verify: async () => (await import('./verify/command.ts')).Verify,
+  wait: async () => (await import('./wait/command.ts')).Wait,
+  watch: async () => (await import('./watch/command.ts')).Watch,
+};

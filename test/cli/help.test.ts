@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import * as commands from '../../src/operations/index.ts';
+import { commands } from '../../src/operations/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 describe('trib --help', () => {
-  it('every command has examples and a summary that is a sentence', () => {
-    for (const [name, command] of Object.entries(commands)) {
+  it('every command has examples and a summary that is a sentence', async () => {
+    for (const [name, load] of Object.entries(commands)) {
+      const command = await load();
       expect([name, command.examples.length > 0]).toEqual([name, true]);
       expect([name, command.summary]).toEqual([name, expect.stringMatching(/^[A-Z].*\.$/)]);
     }

@@ -32,7 +32,9 @@ it('runs without HOME under an unknown user ID', async () => {
   const { code, stdout, stderr } = await shell(
     `unset HOME SHELL XDG_CACHE_HOME XDG_STATE_HOME NODE_DISABLE_COMPILE_CACHE
      trib check --wrong; [ $? = 2 ] && trib --help && trib completion bash && ${moveOneSlot}`,
-    "const os = require('node:os'); os.homedir = os.userInfo = () => { throw Object.assign(new Error('ENOENT'), { code: 'ERR_SYSTEM_ERROR' }); };",
+    `const os = require('node:os');
+     os.userInfo = () => { throw Object.assign(new Error('ENOENT'), { code: 'ERR_SYSTEM_ERROR' }); };
+     os.homedir = () => process.env.HOME ?? os.userInfo().homedir;`,
   );
   expect(stdout + stderr).toContain('Cannot save the plan: neither HOME nor XDG_STATE_HOME is set.');
   expect(code).toBe(0);
@@ -68,6 +70,14 @@ it('reports an error that nothing catches in one line, without the password', as
     "require('node:net').Socket.prototype.connect = function () { Promise.reject(new Error('hunter2 broke\\ncode')); return this; };",
   );
   expect([code, stderr]).toEqual([1, 'Unexpected error: *** broke\n']);
+});
+
+it('prints no password with DEBUG=*', async () => {
+  const { stdout, stderr } = await shell(
+    `export DEBUG='*' CLI_FLAGS_DEBUG=1; trib check ${seed} --pass hunter2; trib check --pass hunter2 --help`,
+  );
+  expect(stdout).toContain('EXAMPLES');
+  expect(stdout + stderr).not.toContain('hunter2');
 });
 
 it('trib-node reports an unexpected error without source code', async () => {

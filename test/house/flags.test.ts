@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import * as commands from '../../src/operations/index.ts';
+import { commands } from '../../src/operations/index.ts';
 import { roleOf, src } from './folders.ts';
 
 /** Flags that src/cli/base-command.ts reads for all commands, with patterns for the use of the resulting value. */
@@ -51,7 +51,8 @@ function isRead(code: string, flag: string): boolean {
 }
 
 describe('flags of commands', () => {
-  it.each(Object.entries(commands))('are all used: %s', (name, command) => {
+  it.each(Object.entries(commands))('are all used: %s', async (name, load) => {
+    const command = await load();
     const code = codeOf(join(src, 'operations', name, 'command.ts'));
     const accepted = Object.entries({ ...command.baseFlags, ...command.flags });
     const ignored = accepted

@@ -47,7 +47,7 @@ function progress(): (event: TribEvent) => string {
 function resultLines(
   event: TribEvent,
   sign: string,
-  { paint, sourceCredentials }: Session,
+  { paint, connection: { sourceCredentials } }: Session,
 ): string[] | undefined {
   const ok = (text: string): string => `${paint('green', sign)} ${text}`;
   if (event.type === 'source-released')
