@@ -2,8 +2,7 @@
  * Entry point of the command line: translates command lines for redis-cli and redis-trib.rb, runs the command or shows
  * its help, and reports unknown commands.
  */
-import { modeOfWords } from './session.ts';
-import { failureOf, reportFailure } from './report-error.ts';
+
 import type { Command } from '@oclif/core/command';
 import { exitCodes, TribError } from '../core/errors.ts';
 import { BareCommand } from './base-command.ts';
@@ -14,6 +13,8 @@ import { translateRedisTrib } from './dialects/redis-trib.ts';
 import { secretsOf } from './environment.ts';
 import { surviveHangup } from './interrupts.ts';
 import { commandOptions } from './oclif-config.ts';
+import { failureOf, reportFailure } from './report-error.ts';
+import { modeOfWords } from './session.ts';
 import { exitAfterOutput, guardStreams } from './standard-streams.ts';
 
 /** For the name of each command, a function that loads its class. */
