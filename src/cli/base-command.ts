@@ -31,7 +31,9 @@ export abstract class BareCommand extends Command {
     command: Input<Own, Base, object>,
     argv?: string[],
   ) {
-    const { flags, raw } = await this.parse(command, argv);
+    // oclif would not see an inherited `strict`.
+    const { strict, baseFlags } = command;
+    const { flags, raw } = await this.parse({ ...command, strict, baseFlags } as typeof command, argv);
     return {
       flags,
       words: raw.flatMap((token) => (token.type === 'arg' ? token.input : [])),

@@ -1,3 +1,4 @@
+/** Flags that choose the keys of a source or a backup. */
 import { string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { normalSelection, type Selection } from '../core/selection.ts';

@@ -1,64 +1,213 @@
 /**
- * Verifies that commands use every flag in their help, because an ignored one is dangerous: `trib up --pass` once
- * created a cluster without a password. Searches the file of the command and the files of the command line that it imports.
+ * Verifies that every flag in the help reaches the operation of its command, because an ignored one is dangerous:
+ * `trib up --pass` once created a cluster without a password. Runs each command with and without each flag, with its
+ * operation replaced by a recorder, and compares what the operation was given.
  */
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { inspect } from 'node:util';
+import type { Command } from '@oclif/core/command';
+import { boolean } from '@oclif/core/flags';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import * as askPassword from '../../src/cli/ask-password.ts';
+import { BareCommand } from '../../src/cli/base-command.ts';
+import { Journal } from '../../src/cli/journal.ts';
+import { commandOptions } from '../../src/cli/oclif-config.ts';
+import * as planStore from '../../src/cli/plan-store.ts';
+import * as sessions from '../../src/cli/session.ts';
+import * as authorities from '../../src/cli/system-authorities.ts';
+import * as tls from '../../src/client/tls.ts';
+import * as down from '../../src/local/down.ts';
+import * as status from '../../src/local/status.ts';
 import { commands } from '../../src/operations/index.ts';
-import { roleOf, src } from './folders.ts';
+import { Reshard } from '../../src/operations/reshard/command.ts';
+import * as candidates from '../../src/operations/resume/candidates.ts';
+import * as heat from '../../src/operations/slots/run-heat.ts';
+import * as up from '../../src/operations/up/foreground.ts';
+import * as watch from '../../src/operations/watch/run/watch.ts';
+import { defaultMoveOptions, PLAN_VERSION, type Plan } from '../../src/plan/plan.ts';
+import { serialisePlan } from '../../src/plan/plan-file.ts';
+import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
+import { src } from './folders.ts';
 
-/** Flags that src/cli/base-command.ts reads for all commands, with patterns for the use of the resulting value. */
-const usedAs: Readonly<Record<string, RegExp>> = {
-  ...ofSession(['pass', 'askpass', 'user'], 'credentials'),
-  ...ofSession(
-    ['tls', 'cacert', 'cacertdir', 'cert', 'key', 'sni', 'insecure', 'tls-ciphers', 'tls-ciphersuites'],
-    'tls',
-  ),
-  ...ofSession(['from-pass', 'from-askpass', 'from-user'], 'sourceCredentials'),
-  ...ofSession(['connect-timeout', 'proxy', 'from-proxy'], 'client'),
-  json: /\b(?:session\.|\{\s*)mode\b/,
-  events: /\b(?:session\.|\{\s*)mode\b/,
-  'no-color': /\b(?:session|paint)\b/,
+const dir = mkdtempSync(join(tmpdir(), 'trib-flags-'));
+const [pem, planFile, layoutFile] = ['any.pem', 'plan.json', 'layout.yaml'].map((name) => join(dir, name));
+const topology = clusterOf(threeMasters);
+const { seed } = topology;
+const plan: Plan = {
+  version: PLAN_VERSION,
+  operation: 'restart',
+  seed,
+  options: defaultMoveOptions,
+  steps: [],
+};
+
+/** Command lines of each command; by default an address. A flag must matter in one of them. */
+const lines: Readonly<Record<string, readonly string[]>> = {
+  'add-node': ['a:1 b:2'],
+  apply: [`${planFile} --exec true`, `${planFile}`, `${layoutFile}`],
+  backup: ['a:1 dir'],
+  call: ['a:1 ping'],
+  create: ['a:1 a:2 a:3'],
+  'del-node': ['a:1 b:2'],
+  diff: [`${layoutFile}`],
+  down: [''],
+  drain: ['a:1 b:2'],
+  failover: ['a:1 b:2', 'a:1'],
+  import: ['a:1 --from b:2'],
+  locate: ['a:1 key'],
+  rebalance: ['a:1', 'a:1 --by cpu'],
+  'replace-node': ['a:1 b:2 c:3'],
+  reshard: ['a:1 --from all --to b:2 --slots 1', 'a:1 --to b:2 --range 1'],
+  restart: ['a:1 --exec true', 'a:1 --dry-run'],
+  restore: ['dir a:1'],
+  resume: ['a:1', 'a:1 --exec true'],
+  'set-timeout': ['a:1 5000'],
+  status: [''],
+  sync: ['a:1 --from b:2'],
+  up: ['', `--tls --cert ${planFile} --key ${planFile} --cacert ${planFile}`],
+  verify: ['a:1 --from b:2', 'a:1 --from dir'],
+  watch: ['a:1', 'a:1 --json'],
+};
+
+/** Values for flags, by their names or else by their placeholders in the help. */
+const values: Readonly<Record<string, string>> = {
+  engine: 'valkey-server',
+  weight: 'a:1=2',
+  SLOTS: '7',
+  URL: 'socks5://a:1080',
+  FILE: `${pem}`,
+  DIR: dir,
+  'HOST:PORT': 'c:3',
+  'HOST:PORT|DIR': 'c:3',
+  MS: '777',
 };
 
 /** Flags that are only accepted for compatibility. */
-const compatibilityFlags = new Set(['rebalance --auto-weights']);
+const ignoredOnPurpose = ['rebalance --auto-weights'];
 
-function ofSession(flags: readonly string[], name: string): Record<string, RegExp> {
-  const use = new RegExp(`\\bsession\\.${name}\\b|\\{[^}]*\\b${name}\\b[^}]*\\}(?:: Session| = session)\\b`);
-  return Object.fromEntries(flags.map((flag) => [flag, use]));
+let record: unknown[] = [];
+const nothing = async (): Promise<undefined> => undefined;
+
+/** Records the arguments of a function in place of calling it. */
+function intercept(module: object, name: string, result: (...args: never[]) => unknown = () => []): void {
+  vi.spyOn(module as Record<string, (...args: never[]) => unknown>, name).mockImplementation((...args) => {
+    record.push({ [name]: args });
+    return result(...args);
+  });
 }
 
-/** Returns the code of a file and of its imports that serve the terminal, except the files that create the session. */
-function codeOf(file: string, seen = new Set<string>()): string {
-  if (seen.has(file) || /base-command|tls-flags|\/session\.ts$/.test(file)) return '';
-  seen.add(file);
-  const text = readFileSync(file, 'utf8');
-  const loaded = [...text.matchAll(/^import (?!type\b)[^']*'([^']+)'|\bimport\('([^']+)'\)/gm)]
-    .map(([, fixed, late]) => join(dirname(file), fixed ?? late ?? ''))
-    .filter((path) => roleOf(path) === 'terminal' && existsSync(path));
-  return [text, ...loaded.map((path) => codeOf(path, seen))].join('\n');
+/** Asks the functions among the options, as the operation would. */
+async function* askingOperation(options: Record<string, unknown>): AsyncGenerator<never, void> {
+  for (const name of ['request', 'ofGroup', 'savePlan']) {
+    const ask = options[name];
+    if (typeof ask !== 'function') continue;
+    const answer = async () => ask(name === 'savePlan' ? plan : topology, async (word: string) => word);
+    record.push(await answer().catch(() => 'refused'));
+  }
+  yield* [];
 }
 
-function isRead(code: string, flag: string): boolean {
-  const named = /^\w+$/.test(flag)
-    ? new RegExp(
-        `\\bflags\\.${flag}\\b|\\{[^}]*\\b${flag}\\b[^}]*\\}(?:: \\w*(?:Flags|Change)\\w*| = flags)\\b`,
-      )
-    : new RegExp(`\\['${flag}'\\]|'${flag}': \\w+[^}]*\\}(?:: \\w*Flags\\w*| = flags)\\b`);
-  return named.test(code) || usedAs[flag]?.test(code) === true;
+beforeAll(async () => {
+  writeFileSync(`${pem}`, 'pem');
+  writeFileSync(`${planFile}`, serialisePlan(plan));
+  writeFileSync(`${layoutFile}`, 'nodes:\n  - address: a:1\n  - address: a:2\n  - address: a:3\n');
+  for (const file of readdirSync(join(src, 'operations'), { recursive: true, encoding: 'utf8' })) {
+    if (basename(file) !== 'run.ts') continue;
+    const module: object = await import(join(src, 'operations', file));
+    for (const [name, value] of Object.entries(module))
+      if (typeof value === 'function') intercept(module, name, askingOperation);
+  }
+  intercept(watch, 'watch');
+  intercept(heat, 'slotHeat', nothing);
+  intercept(up, 'startAndShow');
+  intercept(down, 'down', nothing);
+  intercept(status, 'status', nothing);
+  intercept(planStore, 'writePlan');
+  intercept(Journal.prototype, 'keep', () => ({ file: '' }));
+  intercept(Journal.prototype, 'forget');
+  vi.spyOn(candidates, 'ofCluster').mockResolvedValue([{ file: '', plan } as candidates.Candidate]);
+  vi.spyOn(askPassword, 'askPassword').mockResolvedValue('asked');
+  vi.spyOn(authorities, 'systemAuthorities').mockResolvedValue([]);
+  vi.spyOn(tls, 'holdsCertificate').mockReturnValue(true);
+  vi.spyOn(tls, 'tlsSettings').mockImplementation((given) => given as never);
+  const { processSession } = sessions;
+  vi.spyOn(sessions, 'processSession').mockImplementation((mode, colour, access) => {
+    record.push(mode, colour);
+    const write = (): number => record.push('output');
+    return { ...processSession(mode, colour, access), canAsk: true, write, writeError: write };
+  });
+  // A command line that is refused shows nothing about its flags.
+  const base = BareCommand.prototype as unknown as { catch(error: { code?: string }): void };
+  vi.spyOn(base, 'catch').mockImplementation((error) => {
+    if (error.code === 'usage' || 'oclif' in error) record = [];
+  });
+});
+
+afterAll(() => {
+  vi.restoreAllMocks();
+  process.exitCode = 0;
+  rmSync(dir, { recursive: true });
+});
+
+/** Undefined if the command line is refused. */
+async function effectOf(command: Command.Class, words: readonly string[]): Promise<string | undefined> {
+  record = [];
+  await command.run([...words], await commandOptions(join(src, '..')));
+  // Two runs differ in their signals and timers.
+  const plain = (key: string, value: unknown): unknown => {
+    if (key === 'signal' || key === 'pace' || key === 'insisted') return undefined;
+    return typeof value === 'function' || value instanceof Map ? inspect(value) : value;
+  };
+  return record.length === 0 ? undefined : JSON.stringify(record, plain);
+}
+
+function wordsFor(name: string, flag: Command.Flag.Any): string[] {
+  if (flag.type === 'boolean') return [flag.allowNo ? `--no-${name}` : `--${name}`];
+  const other = flag.options?.find((option) => option !== String(flag.default));
+  return [`--${name}`, other ?? values[name] ?? values[String(flag.helpValue)] ?? '7'];
+}
+
+/** What other flags need beside them. */
+function companionsOf(name: string, { dependsOn = [] }: Command.Flag.Any): string[][] {
+  const prefix = name.startsWith('from-') ? '--from-' : '--';
+  const identity = [`${prefix}tls`, `${prefix}cert`, `${layoutFile}`, `${prefix}key`, `${layoutFile}`];
+  const needed = dependsOn.flatMap((other) => (other === 'dir' ? ['--dir', dir] : [`--${other}`]));
+  return [needed, [`${prefix}pass`, 'secret'], [`${prefix}tls`], identity];
+}
+
+async function matters(command: Command.Class, line: string, name: string, flag: Command.Flag.Any) {
+  for (const companions of companionsOf(name, flag)) {
+    const without = [...companions, ...line.split(' ').filter(Boolean)];
+    const at = without.indexOf(`--${name}`);
+    const given = wordsFor(name, flag);
+    const withFlag = at < 0 ? [...given, ...without] : without.toSpliced(at, given.length, ...given);
+    const [before, after] = [await effectOf(command, without), await effectOf(command, withFlag)];
+    if (before !== undefined && after !== undefined && before !== after) return true;
+  }
+  return false;
+}
+
+async function ignoredFlags(name: string, command: Command.Class): Promise<string[]> {
+  const ignored: string[] = [];
+  for (const [flagName, flag] of Object.entries({ ...command.baseFlags, ...command.flags })) {
+    let isUsed = flag.hidden === true;
+    for (const line of lines[name] ?? ['a:1']) isUsed ||= await matters(command, line, flagName, flag);
+    if (!isUsed) ignored.push(`${name} --${flagName}`);
+  }
+  return ignored.filter((one) => !ignoredOnPurpose.includes(one));
 }
 
 describe('flags of commands', () => {
-  it.each(Object.entries(commands))('are all used: %s', async (name, load) => {
-    const command = await load();
-    const code = codeOf(join(src, 'operations', name, 'command.ts'));
-    const accepted = Object.entries({ ...command.baseFlags, ...command.flags });
-    const ignored = accepted
-      .filter(([flag, { hidden }]) => hidden !== true && !isRead(code, flag))
-      .map(([flag]) => `${name} --${flag}`);
-    const unused = ignored.filter((one) => !compatibilityFlags.has(one));
-    expect(unused, "Use each as flags.NAME or flags['NAME'] in the command, or remove it").toEqual([]);
+  it.each(Object.entries(commands))('all reach the operation: %s', async (name, load) => {
+    expect(await ignoredFlags(name, await load())).toEqual([]);
+  });
+
+  it('are reported if they do nothing', async () => {
+    const { flags } = Reshard;
+    Object.assign(Reshard, { flags: { ...flags, idle: boolean() } });
+    const ignored = await ignoredFlags('reshard', Reshard).finally(() => Object.assign(Reshard, { flags }));
+    expect(ignored).toEqual(['reshard --idle']);
   });
 });

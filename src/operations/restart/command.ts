@@ -1,3 +1,4 @@
+/** `trib restart`: restarts all nodes, one at a time, while the cluster serves clients. */
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';

@@ -1,3 +1,4 @@
+/** Compares the unfinished plans of this machine with their clusters. */
 import type { Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
 import type { Session } from '../../cli/session.ts';

@@ -1,3 +1,4 @@
+/** Shows the states of a watch on the whole terminal, and scrolls with the keys. */
 import type { Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
