@@ -8,6 +8,7 @@ import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { keysLost, keysOf } from './copies.ts';
 import { describeAge, writesMissed } from './copy-age.ts';
+import type { Finding, FindingKind } from './finding.ts';
 import {
   fixCommand,
   fixLine,
@@ -18,7 +19,6 @@ import {
   lossyFix,
   needsOperator,
 } from './fix-remedies.ts';
-import type { Finding, FindingKind } from './health.ts';
 import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
 import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';

@@ -2,8 +2,8 @@
 import type { Severity } from '../core/severity.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { findCauses } from './causes.ts';
+import type { Finding, FindingKind } from './finding.ts';
 import { fixRemedy } from './fix-remedies.ts';
-import type { Finding, FindingKind } from './health.ts';
 import { planRecovery } from './recovery.ts';
 import { remediesFor } from './remedies.ts';
 import { describeRemedies } from './remedy.ts';

@@ -1,7 +1,7 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
-import type { Finding } from './health.ts';
+import type { Finding } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,

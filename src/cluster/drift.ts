@@ -4,7 +4,7 @@
  */
 
 import { compareUsers, nameUsers } from './acl-users.ts';
-import type { Finding } from './health.ts';
+import type { Finding } from './finding.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';

@@ -3,7 +3,7 @@
  * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
  */
 import { hasSynced } from './copies.ts';
-import type { Finding } from './health.ts';
+import type { Finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';

@@ -4,13 +4,14 @@
  * An error keeps slots from being served or moved safely; a warning may resolve itself or needs attention; a note is
  * for information.
  */
-import type { Severity } from '../core/severity.ts';
+
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, rangesOf, type SlotRange } from '../protocol/slots/slot-set.ts';
+import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
 import { findIneligibleReplicas } from './eligibility.ts';
+import { type Finding, finding } from './finding.ts';
 import { isSettled } from './merge.ts';
 import {
   describeFailedMigration,
@@ -21,7 +22,6 @@ import {
 import { badMixtureOf } from './mixture.ts';
 import { describeAbsence } from './node-state.ts';
 import { findRefusedWrites } from './refused-writes.ts';
-import type { Remedy } from './remedy.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
 import { findRisks } from './resilience.ts';
 import {
@@ -42,72 +42,6 @@ import {
   viewsOf,
 } from './topology.ts';
 import { findUntestedVersions } from './versions.ts';
-
-export type { Severity };
-
-export type FindingKind =
-  | 'master-unavailable'
-  | 'master-lost-data'
-  | 'stranded-keys'
-  | 'partition'
-  | 'split-brain'
-  | 'two-clusters'
-  | 'replica-without-master'
-  | 'outsider'
-  | 'no-failover-majority'
-  | 'no-automatic-failover'
-  | 'misplaced-keys'
-  | 'not-in-cluster'
-  | 'unreachable'
-  | 'failing'
-  | 'disagreement'
-  | 'open-slots'
-  | 'open-on-replica'
-  | 'uncovered-slots'
-  | 'multiple-owners'
-  | 'unknown-node'
-  | 'unknown-master'
-  | 'broken-link'
-  | 'epoch-collision'
-  | 'replica-without-link'
-  | 'replica-behind'
-  | 'replica-beside-master'
-  | 'majority-at-risk'
-  | 'uneven-masters'
-  | 'configuration-drift'
-  | 'master-without-replica'
-  | 'not-serving'
-  | 'refuses-writes'
-  | 'incompatible-servers'
-  | 'failed-migration'
-  | 'untested-version'
-  | 'migrating-slots';
-
-export interface Finding {
-  readonly kind: FindingKind;
-  readonly severity: Severity;
-  /** A sentence that names nodes by address. */
-  readonly message: string;
-  /** IDs of the affected nodes. */
-  readonly nodes: readonly string[];
-  readonly slots: readonly SlotRange[];
-  /** What to do, in this order. A symptom has none of its own. */
-  readonly remedies?: readonly Remedy[];
-  /** The remedies, or those of its cause, as sentences with command lines between backquotes. */
-  readonly cure?: string;
-  /** For a symptom: the kind of the finding that explains it. */
-  readonly causedBy?: FindingKind;
-  /** The nodes that hold data of the slots. */
-  readonly copies?: readonly CopyReport[];
-}
-
-export interface CopyReport {
-  readonly id: string;
-  readonly address: string;
-  readonly keys: number;
-  readonly replicationId: string | null;
-  readonly offset: number | null;
-}
 
 /** Errors, warnings and notes, each with causes first. The order in which the nodes are listed does not matter. */
 export function findProblems(given: Topology): Finding[] {
@@ -141,16 +75,6 @@ export function findProblems(given: Topology): Finding[] {
 
 export function hasErrors(findings: readonly Finding[]): boolean {
   return findings.some(({ severity }) => severity === 'error');
-}
-
-function finding(
-  kind: FindingKind,
-  severity: Severity,
-  message: string,
-  nodes: readonly ClusterNode[],
-  slots: readonly SlotRange[] = [],
-): Finding {
-  return { kind, severity, message, nodes: nodes.map(({ id }) => id), slots };
 }
 
 /** A node that knows no other and has no slots. This is the cause of the errors about slots. */

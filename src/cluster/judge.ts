@@ -1,5 +1,5 @@
 /** Judges findings as redis-cli does, which skips unreachable nodes and looks only at slots. Pure. */
-import type { Finding, FindingKind } from './health.ts';
+import type { Finding, FindingKind } from './finding.ts';
 import type { Topology } from './topology.ts';
 
 /** Returns the findings with the severities that decide whether a cluster passes. */

@@ -2,14 +2,7 @@
 
 import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
-import { countSlots, nameOfId, type Topology, viewsOf } from './topology.ts';
-
-/** A migration with its progress, if its source reports it. */
-export interface MeasuredMigration extends SlotMigration {
-  /** Keys in its slots. */
-  readonly keys?: number | undefined;
-  readonly keysSent?: number | undefined;
-}
+import { countSlots, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
 
 /** Each running migration once. Undefined if no server supports atomic migration. */
 export function migrationsIn(topology: Topology): readonly MeasuredMigration[] | undefined {

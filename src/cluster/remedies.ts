@@ -1,7 +1,7 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { secondsGone } from './copy-age.ts';
-import type { Finding } from './health.ts';
+import type { Finding } from './finding.ts';
 import { isUp, stateOf } from './node-state.ts';
 import { argumentFor, type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { peersOf } from './sides.ts';

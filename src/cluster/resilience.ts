@@ -5,7 +5,7 @@
 
 import { counted } from '../core/counted.ts';
 import { tolerableLagBytes } from './copies.ts';
-import type { Finding, FindingKind } from './health.ts';
+import type { Finding, FindingKind } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { type PlaceKind, placeOf, spreadingPromotions } from './spread.ts';

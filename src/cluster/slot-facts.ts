@@ -3,9 +3,10 @@
  * Pure: survey/slot-facts.ts queries the nodes.
  */
 
+import type { Severity } from '../core/severity.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Finding, Severity } from './health.ts';
+import type { Finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { describeRemedies, type Remedy, seedsOf } from './remedy.ts';
 import {

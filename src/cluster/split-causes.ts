@@ -3,8 +3,8 @@
 import { counted } from '../core/counted.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
 import { hasAllWritesOf, keysOf, lagBehind, slotsFollowedBy } from './copies.ts';
+import type { Finding } from './finding.ts';
 import { fixRemedy, lossyFix } from './fix-remedies.ts';
-import type { Finding } from './health.ts';
 import { isUp, loadingMasters } from './node-state.ts';
 import type { Recovery } from './recovery.ts';
 import { saveRemedy } from './remedies.ts';

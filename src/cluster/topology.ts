@@ -10,8 +10,8 @@ import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
+import type { SlotMigration } from '../protocol/text/slot-migrations.ts';
 import type { Users } from './acl-users.ts';
-import type { MeasuredMigration } from './migrations.ts';
 
 /** What one node reported. */
 export interface NodeView {
@@ -58,6 +58,13 @@ export interface NodeView {
   readonly pause?: Pause | undefined;
   /** Atomic slot migrations in progress, if they were queried and the server supports them. */
   readonly migrations?: readonly MeasuredMigration[] | undefined;
+}
+
+/** A migration with its progress, if its source reports it. */
+export interface MeasuredMigration extends SlotMigration {
+  /** Keys in its slots. */
+  readonly keys?: number | undefined;
+  readonly keysSent?: number | undefined;
 }
 
 /** A CLIENT PAUSE. */

@@ -1,7 +1,7 @@
 /** Names the versions of nodes, and finds those that trib was not tested with. Pure. */
 import { isNewerThanKnown, isTested } from '../protocol/text/releases.ts';
 import { nameOfServer, versionFrom } from '../protocol/text/server-replies.ts';
-import type { Finding } from './health.ts';
+import type { Finding } from './finding.ts';
 import { type ClusterNode, type NodeView, namesOf, type Topology } from './topology.ts';
 
 /** "7.0.15" or "bundled". */

@@ -2,13 +2,15 @@
 
 import { defaultClientOptions } from '../client/node-client.ts';
 import { ClientPool } from '../client/pool.ts';
-import { type Finding, findProblems, hasErrors } from '../cluster/health.ts';
+import type { Finding } from '../cluster/finding.ts';
+import { findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Clock, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
-import { findGroupProblems, type GroupFinding, hasGroupErrors } from '../sentinel/health.ts';
+import { findGroupProblems, hasGroupErrors } from '../sentinel/health.ts';
 import { surveyGroup } from '../survey/sentinels.ts';
 import { survey } from '../survey/survey.ts';
 import { credentialsFor } from './password.ts';

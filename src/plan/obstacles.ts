@@ -1,5 +1,7 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
-import { type Finding, findProblems } from '../cluster/health.ts';
+
+import type { Finding } from '../cluster/finding.ts';
+import { findProblems } from '../cluster/health.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';

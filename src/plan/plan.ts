@@ -4,7 +4,6 @@
  */
 import type { AntiAffinity } from '../cluster/placement.ts';
 import type { Address } from '../protocol/text/addresses.ts';
-import type { Shard } from './shards.ts';
 import type { Step } from './steps/kinds.ts';
 import type { NodeRef } from './steps/step-kind.ts';
 
@@ -103,6 +102,12 @@ export const planOperations = [
 ] as const;
 
 export type PlanOperation = (typeof planOperations)[number];
+
+/** A master and its replicas when the plan was made. */
+export interface Shard {
+  readonly master: NodeRef;
+  readonly replicas: readonly NodeRef[];
+}
 
 interface AnyPlan {
   readonly version: typeof PLAN_VERSION;

@@ -2,6 +2,7 @@
  * Records the members of each shard in a plan. After a failover the cluster lists a dead master without slots and
  * replicas: only this record still connects it with its successor. Pure.
  */
+
 import {
   type ClusterNode,
   inOrder,
@@ -10,15 +11,9 @@ import {
   slotOwners,
   type Topology,
 } from '../cluster/topology.ts';
-import type { Plan } from './plan.ts';
+import type { Plan, Shard } from './plan.ts';
 import { mastersIn, stepsOf } from './steps/kinds.ts';
 import { type NodeRef, refTo } from './steps/step-kind.ts';
-
-/** A master and its replicas when the plan was made. */
-export interface Shard {
-  readonly master: NodeRef;
-  readonly replicas: readonly NodeRef[];
-}
 
 /** Adds the shards of all masters that the plan names, unless it has them already. */
 export function withShards(plan: Plan, topology: Topology): Plan {

@@ -3,8 +3,7 @@
 import type { ClientPool } from '../client/pool.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import type { Random } from '../core/random.ts';
-import type { MoveOptions, Step } from '../plan/plan.ts';
-import type { Shard } from '../plan/shards.ts';
+import type { MoveOptions, Shard, Step } from '../plan/plan.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
 import type { Guards } from './guards/guards.ts';

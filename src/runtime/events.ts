@@ -3,7 +3,7 @@
  * one event per line, each with the version of the format.
  */
 
-import type { Finding } from '../cluster/health.ts';
+import type { Finding } from '../cluster/finding.ts';
 import type { Layout } from '../cluster/layout.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
@@ -20,8 +20,8 @@ import type {
 } from '../plan/reports.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
+import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
-import type { GroupFinding } from '../sentinel/health.ts';
 import type { KeyLocation } from '../survey/key-location.ts';
 import type { MovingSlots } from './jobs/moving-slots.ts';
 

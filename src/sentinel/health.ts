@@ -4,55 +4,13 @@
  * An error means that clients are not served, or that no replica could be promoted; a warning needs attention; a note
  * is for information.
  */
+
 import type { Severity } from '../core/severity.ts';
+import type { GroupFinding, GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
 import { findSentinelProblems } from './sentinels.ts';
 import { findServerProblems } from './servers.ts';
 import { findSettingProblems } from './settings.ts';
-
-export type GroupFindingKind =
-  | 'no-master'
-  | 'master-down'
-  | 'unreachable-address'
-  | 'wrong-role'
-  | 'reported-down'
-  | 'no-majority'
-  | 'no-quorum'
-  | 'disagreement'
-  | 'unknown-sentinel'
-  | 'same-id'
-  | 'stale-sentinel'
-  | 'tilt'
-  | 'few-sentinels'
-  | 'majority-at-risk'
-  | 'master-without-replica'
-  | 'no-candidate'
-  | 'unknown-age'
-  | 'old-candidate'
-  | 'master-lost-data'
-  | 'other-history'
-  | 'refuses-writes'
-  | 'stale-replica'
-  | 'other-master'
-  | 'replica-without-link'
-  | 'replica-behind'
-  | 'never-promoted'
-  | 'wrong-password'
-  | 'configuration-drift'
-  | 'failover';
-
-export interface GroupFinding {
-  readonly kind: GroupFindingKind;
-  readonly severity: Severity;
-  /** Name of the master that it concerns, if it is one. */
-  readonly master?: string;
-  /** A sentence that names nodes by address. */
-  readonly message: string;
-  /** Addresses of the affected nodes: "host:port". */
-  readonly nodes: readonly string[];
-  /** The remedy: a sentence with command lines between backquotes. */
-  readonly cure?: string;
-}
 
 const order: readonly Severity[] = ['error', 'warning', 'note'];
 

@@ -3,6 +3,7 @@
  * Pure.
  */
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import type { GroupFinding } from './finding.ts';
 import {
   type Group,
   type MasterView,
@@ -13,7 +14,6 @@ import {
   type Watcher,
   watchersOf,
 } from './group.ts';
-import type { GroupFinding } from './health.ts';
 
 /** With fewer Sentinels, the failure of one prevents every failover. */
 const fewest = 3;

@@ -12,6 +12,8 @@ import {
   isOfUnknownAge,
   keysOf,
 } from './copies.ts';
+import type { GroupFinding } from './finding.ts';
+import { found } from './finding.ts';
 import {
   type Group,
   lastSeen,
@@ -23,7 +25,6 @@ import {
   type WatchedMaster,
   watchersOf,
 } from './group.ts';
-import type { GroupFinding, GroupFindingKind } from './health.ts';
 import { majorityOf, resetRemedy, votersOf } from './sentinels.ts';
 
 /** A smaller lag is normal under load. */
@@ -40,18 +41,6 @@ export function findServerProblems(group: Group, watched: WatchedMaster): GroupF
     ...candidateProblems(group, watched),
     ...watched.replicas.flatMap((replica) => replicaProblems(group, watched, replica)),
   ];
-}
-
-function found(
-  kind: GroupFindingKind,
-  severity: GroupFinding['severity'],
-  { name }: WatchedMaster,
-  message: string,
-  nodes: readonly Server[],
-  cure?: string,
-): GroupFinding {
-  const finding = { kind, severity, master: name, message, nodes: nodes.map(nameOf) };
-  return cure === undefined ? finding : { ...finding, cure };
 }
 
 function isDown(flags: readonly string[]): boolean {

@@ -1,5 +1,6 @@
 /** Finds settings that differ between Sentinels, and passwords with which a server could not follow a new master. Pure. */
 import { formatAddress } from '../protocol/text/addresses.ts';
+import type { GroupFinding } from './finding.ts';
 import {
   type Group,
   type MasterView,
@@ -10,7 +11,6 @@ import {
   type WatchedMaster,
   watchersOf,
 } from './group.ts';
-import type { GroupFinding } from './health.ts';
 
 /** Settings of each Sentinel, by their names in SENTINEL SET. */
 const compared: readonly (readonly [string, (view: MasterView) => number])[] = [

@@ -1,7 +1,9 @@
 /** Builds CLUSTER SETSLOT commands, and sends them so that all take effect. Callers determine their order. */
+
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { TribError } from '../core/errors.ts';
+import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import {
@@ -117,4 +119,16 @@ export class SetSlotNotReplicated extends TribError {
       },
     );
   }
+}
+
+/** Makes the target take slots that no node claims, with a new config epoch. */
+export async function takeUnclaimed(
+  step: MoveSlots,
+  target: NodeClient,
+  slots: readonly number[],
+): Promise<void> {
+  await demandAll(target, [
+    ...setSlots(slots, 'IMPORTING', step.source.id),
+    ...setSlots(slots, 'NODE', step.target.id),
+  ]);
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type Finding, findProblems, hasErrors } from '../../src/cluster/health.ts';
+import type { Finding } from '../../src/cluster/finding.ts';
+import { findProblems, hasErrors } from '../../src/cluster/health.ts';
 import type { Topology } from '../../src/cluster/topology.ts';
 import {
   clusterOf,

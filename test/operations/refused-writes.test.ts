@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { afterEach, expect, it } from 'vitest';
-import type { Finding } from '../../src/cluster/health.ts';
+import type { Finding } from '../../src/cluster/finding.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';

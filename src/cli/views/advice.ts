@@ -1,5 +1,5 @@
 /** Selects the findings and remedies that terminals, pipes and `trib watch` show. */
-import type { Finding } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 
 /** The findings that no other one explains. */

@@ -3,9 +3,10 @@
  * clusterManagerCheckCluster.
  */
 
-import type { Finding, FindingKind, Severity } from '../../cluster/health.ts';
+import type { Finding, FindingKind } from '../../cluster/finding.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
 import { inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { Severity } from '../../core/severity.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';

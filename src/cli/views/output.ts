@@ -1,6 +1,6 @@
 /** Defines what an operation tells the views about its output. Every field has a default. */
 
-import type { Finding } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';

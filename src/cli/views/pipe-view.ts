@@ -1,6 +1,6 @@
 /** Prints the lines of redis-trib and redis-cli, for pipes and scripts. */
 
-import type { Finding } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';

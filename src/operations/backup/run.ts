@@ -7,7 +7,8 @@
  */
 
 import { readSnapshot } from '../../client/snapshot.ts';
-import { type Finding, findProblems } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
+import { findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';

@@ -1,7 +1,8 @@
 /** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
 
 import { isOfTemporarySetting } from '../../cluster/drift.ts';
-import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
+import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { delay } from '../../core/clock.ts';

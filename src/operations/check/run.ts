@@ -1,6 +1,7 @@
 /** Surveys a cluster, or a group of Sentinels, and reports its problems. Changes nothing. */
 
-import { type Finding, hasErrors } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
+import { hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';

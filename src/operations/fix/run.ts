@@ -4,7 +4,8 @@
  * are being moved.
  */
 
-import { type Finding, findProblems, hasErrors } from '../../cluster/health.ts';
+import type { Finding } from '../../cluster/finding.ts';
+import { findProblems, hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import { planRecovery } from '../../cluster/recovery.ts';

@@ -1,7 +1,7 @@
 /** Lists the jobs that run on a cluster and changes their pace. */
 import { answeringMasters } from '../../cluster/slot-facts.ts';
-import type { PaceChange } from '../../runtime/jobs/messages.ts';
-import { askJobs, type RunningJob } from '../../runtime/jobs/running-jobs.ts';
+import type { PaceChange, RunningJob } from '../../runtime/jobs/messages.ts';
+import { askJobs } from '../../runtime/jobs/running-jobs.ts';
 import { openPool } from '../../runtime/open-pool.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { survey } from '../../survey/survey.ts';

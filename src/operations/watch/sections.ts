@@ -9,7 +9,7 @@ import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import type { Severity } from '../../core/severity.ts';
-import type { RunningJob } from '../../runtime/jobs/running-jobs.ts';
+import type { RunningJob } from '../../runtime/jobs/messages.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
 import type { MoveState } from './run/moves.ts';
 import type { WatchState } from './run/state.ts';

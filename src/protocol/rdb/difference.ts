@@ -1,11 +1,11 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
-import type { RdbStream, RdbValue } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { isSameValue } from './same-value.ts';
 import { lagOf } from './stream-counter.ts';
 import { readBytes } from './strings.ts';
+import type { RdbStream, RdbValue } from './values.ts';
 
 export type ValueDifference = 'type' | 'value' | 'field-ttl' | 'groups';
 

@@ -5,7 +5,8 @@
  */
 import { ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
-import { type RdbSource, type RdbValue, readObject, typeOf, writeObject } from './objects.ts';
+import { type RdbSource, readObject, typeOf, writeObject } from './objects.ts';
+import type { RdbValue } from './values.ts';
 import {
   byteOfType,
   type ExpiringHashFormat,

@@ -6,8 +6,8 @@ import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.t
 import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader } from './listpack.ts';
-import type { RdbHash } from './objects.ts';
 import { readBytes, readString, writeString } from './strings.ts';
+import type { RdbHash } from './values.ts';
 
 /** Valkey's expiry of a field that does not expire. */
 const NO_EXPIRY = -1;

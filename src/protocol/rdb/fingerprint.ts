@@ -4,9 +4,10 @@
  */
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
-import { decoderOf, type RdbCollection, type RdbHash, type RdbStream, rdbTypes } from './objects.ts';
+import { decoderOf, rdbTypes } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { readBytes } from './strings.ts';
+import type { RdbCollection, RdbHash, RdbStream } from './values.ts';
 
 export interface Fingerprint {
   readonly whole: number;

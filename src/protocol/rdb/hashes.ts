@@ -7,8 +7,8 @@ import { MAX_MAP_SIZE, readDistinctPairs } from './distinct.ts';
 import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
-import type { RdbHash } from './objects.ts';
 import { readBytes, readString, writeString } from './strings.ts';
+import type { RdbHash } from './values.ts';
 import { readZiplist } from './ziplist.ts';
 import { readZipmap } from './zipmap.ts';
 

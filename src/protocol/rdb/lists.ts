@@ -7,8 +7,8 @@ import { type ByteReader, BytesError, ByteWriter } from '../../core/bytes.ts';
 import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
-import type { RdbList } from './objects.ts';
 import { readBytes, readString, writeString } from './strings.ts';
+import type { RdbList } from './values.ts';
 import { readZiplist } from './ziplist.ts';
 
 /** Containers of quicklist nodes: a single large element, or a listpack. */

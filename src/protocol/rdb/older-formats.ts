@@ -6,13 +6,14 @@ import { BytesError, ByteWriter } from '../../core/bytes.ts';
 import { writeExpiringHash, writeValkeyHash } from './expiring-hashes.ts';
 import { writePlainHash } from './hashes.ts';
 import { writeLength } from './lengths.ts';
-import { ARRAY, type RdbHash, type RdbStream, type RdbValue } from './objects.ts';
+import { ARRAY } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { writePlainSet } from './sets.ts';
 import { payloadVersionOf } from './skip.ts';
 import { writeBinarySortedSet, writeDecimalSortedSet } from './sorted-sets.ts';
 import { writeStream } from './stream-writer.ts';
 import { writeString } from './strings.ts';
+import type { RdbHash, RdbStream, RdbValue } from './values.ts';
 import { readsRdbVersion, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
 
 /** RDB types that this file writes. */

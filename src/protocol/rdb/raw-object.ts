@@ -4,10 +4,11 @@
  */
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
-import { decoderOf, type RdbValue, readObject } from './objects.ts';
+import { decoderOf, readObject } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
 import { readBytes, readString } from './strings.ts';
+import type { RdbValue } from './values.ts';
 import { byteOfType, familyOfVersion, typeOfByte } from './version.ts';
 
 /** A value's type number, as in rdbTypes, and its encoded bytes. */

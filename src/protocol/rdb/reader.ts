@@ -4,7 +4,8 @@
  */
 import { type ByteReader, BytesError } from '../../core/bytes.ts';
 import { printableKey, RdbError } from './errors.ts';
-import { decoderOf, nameOfValue, type RdbValue, rdbTypes } from './objects.ts';
+import { decoderOf, nameOfValue, rdbTypes } from './objects.ts';
+import type { RdbValue } from './values.ts';
 import { byteOfType } from './version.ts';
 import { type KeyFacts, RdbWalk } from './walk.ts';
 

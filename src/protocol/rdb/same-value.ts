@@ -1,6 +1,6 @@
 /** Compares decoded values, regardless of the encodings from which they were read. */
 import { compareIds, type StreamId } from '../text/stream-id.ts';
-import type { RdbCollection, RdbHash, RdbSortedSet, RdbStream, RdbStreamGroup, RdbValue } from './objects.ts';
+import type { RdbCollection, RdbHash, RdbSortedSet, RdbStream, RdbStreamGroup, RdbValue } from './values.ts';
 import type { RdbVectorSet } from './vector-sets.ts';
 
 /** Ignores hash fields that expired before `nowMs` (Unix ms). */

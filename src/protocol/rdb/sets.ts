@@ -8,8 +8,8 @@ import { MAX_MAP_SIZE, readDistinctTexts } from './distinct.ts';
 import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader } from './listpack.ts';
-import type { RdbSet } from './objects.ts';
 import { readBytes, readString, writeString } from './strings.ts';
+import type { RdbSet } from './values.ts';
 
 /** The header of an intset: bytes per integer, number of integers; 4 bytes each. */
 const INTSET_HEADER_BYTES = 8;

@@ -9,8 +9,8 @@ import { MAX_MAP_SIZE, readDistinctPairs } from './distinct.ts';
 import { EmptyCollectionError } from './empty.ts';
 import { readLength, writeLength } from './lengths.ts';
 import { ListpackReader, ListpackWriter } from './listpack.ts';
-import type { RdbSortedSet } from './objects.ts';
 import { readBytes, readString, writeString } from './strings.ts';
+import type { RdbSortedSet } from './values.ts';
 import { readZiplist } from './ziplist.ts';
 
 /** Lengths of a decimal score with a special meaning. */

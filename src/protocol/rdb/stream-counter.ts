@@ -4,7 +4,7 @@
  */
 import { type Int64, narrow } from '../../core/int64.ts';
 import { compareIds, isZero, type StreamId } from '../text/stream-id.ts';
-import type { RdbStream, RdbStreamGroup } from './objects.ts';
+import type { RdbStream, RdbStreamGroup } from './values.ts';
 
 export type StreamCounts = Pick<RdbStream, 'size' | 'entriesAdded' | 'firstId' | 'lastId' | 'maxDeletedId'>;
 

@@ -8,7 +8,7 @@ import { BytesError } from '../../core/bytes.ts';
 import { type Int64, narrow } from '../../core/int64.ts';
 import { type StreamId, toUint64, type Uint64 } from '../text/stream-id.ts';
 import { EMPTY_LISTPACK_BYTES, integerBytes, ListpackReader, ListpackWriter, textBytes } from './listpack.ts';
-import type { RdbStreamEntry, RdbStreamNode } from './objects.ts';
+import type { RdbStreamEntry, RdbStreamNode } from './values.ts';
 
 /** Flags of an entry. */
 const DELETED = 1;

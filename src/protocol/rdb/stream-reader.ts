@@ -6,6 +6,9 @@ import { type ByteReader, BytesError } from '../../core/bytes.ts';
 import { type Int64, narrow } from '../../core/int64.ts';
 import { compareIds, MAX_ID, MIN_ID, type StreamId, toUint64 } from '../text/stream-id.ts';
 import { readLength, readLength64 } from './lengths.ts';
+import { entriesUpTo } from './stream-counter.ts';
+import { readStreamNode } from './stream-nodes.ts';
+import { readBytes, readString } from './strings.ts';
 import type {
   RdbConsumer,
   RdbIdempotency,
@@ -13,10 +16,7 @@ import type {
   RdbStream,
   RdbStreamGroup,
   RdbStreamNode,
-} from './objects.ts';
-import { entriesUpTo } from './stream-counter.ts';
-import { readStreamNode } from './stream-nodes.ts';
-import { readBytes, readString } from './strings.ts';
+} from './values.ts';
 
 /**
  * Version of the stream format: 2 added the number of entries ever added, 3 the active time of consumers, 4 idempotent

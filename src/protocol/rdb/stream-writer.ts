@@ -3,10 +3,10 @@ import { ByteWriter } from '../../core/bytes.ts';
 import type { Int64 } from '../../core/int64.ts';
 import type { StreamId, Uint64 } from '../text/stream-id.ts';
 import { writeLength, writeLength64 } from './lengths.ts';
-import type { RdbIdempotency, RdbPendingEntry, RdbStream, RdbStreamGroup } from './objects.ts';
 import { writeStreamNode } from './stream-nodes.ts';
 import type { StreamGeneration } from './stream-reader.ts';
 import { writeString } from './strings.ts';
+import type { RdbIdempotency, RdbPendingEntry, RdbStream, RdbStreamGroup } from './values.ts';
 
 /** An unknown number of read entries. */
 const UNKNOWN = -1;

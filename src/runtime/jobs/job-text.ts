@@ -1,5 +1,5 @@
 /** Describes running jobs in messages. */
-import type { RunningJob } from './running-jobs.ts';
+import type { RunningJob } from './messages.ts';
 
 /** "A reshard has been running since 16:40 (2 min) on web1, process 4711: 1200 of 5461 slots are moved." */
 export function describeJob(job: RunningJob, nowMs: number): string {

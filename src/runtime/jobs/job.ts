@@ -9,8 +9,7 @@ import type { TribEvent } from '../events.ts';
 import type { Pace } from '../pace.ts';
 import { JobProgress } from './job-progress.ts';
 import { JobListener } from './listener.ts';
-import type { Answer, PaceChange, Question } from './messages.ts';
-import type { RunningJob } from './running-jobs.ts';
+import type { Answer, PaceChange, Question, RunningJob } from './messages.ts';
 
 export interface JobContext {
   readonly pool: ClientPool;

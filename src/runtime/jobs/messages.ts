@@ -2,11 +2,12 @@
  * Encodes the messages between running jobs and processes that query them: JSON on Pub/Sub channels of the cluster.
  * Anyone can publish there, so malformed messages are ignored.
  */
+
 import * as v from 'valibot';
 import { integer, tryParseJson } from '../../core/schema.ts';
-import { planOperations } from '../../plan/plan.ts';
+import { type PlanOperation, planOperations } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { RunningJob } from './running-jobs.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
 
 /** Channel on which every running job listens. */
 export const jobsChannel = '__trib__:jobs';
@@ -29,6 +30,30 @@ export interface Question {
   readonly answerTo: string;
   /** Undefined: only describe the job. */
   readonly change?: PaceChange;
+}
+
+export interface RunningJob {
+  readonly id: string;
+  readonly operation: PlanOperation;
+  /** ISO 8601. */
+  readonly startedAt: string;
+  /** Name of its host. */
+  readonly host: string;
+  readonly pid: number;
+  readonly slots: { readonly done: number; readonly total: number };
+  /** `total`: null until the keys of all slots are counted. */
+  readonly keys: { readonly done: number; readonly total: number | null };
+  /** Measured over the last seconds. */
+  readonly keysPerSecond: number;
+  readonly limits: {
+    readonly paused: boolean;
+    readonly keysPerSecond: number | null;
+    readonly maxPauseMs: number | null;
+    /** null: the job runs a trib that has no such limit. */
+    readonly maxLoadPercent: number | null;
+  };
+  /** The masters on which it leaves time to other clients at present. */
+  readonly givesWayOn: readonly Address[];
 }
 
 export interface Answer {

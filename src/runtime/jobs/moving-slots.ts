@@ -12,7 +12,8 @@ import { rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set
 import type { Address } from '../../protocol/text/addresses.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { survey } from '../../survey/survey.ts';
-import { askJobs, type RunningJob } from './running-jobs.ts';
+import type { RunningJob } from './messages.ts';
+import { askJobs } from './running-jobs.ts';
 
 export interface MovingSlots {
   readonly source: Address;

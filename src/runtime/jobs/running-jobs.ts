@@ -10,8 +10,6 @@ import { Subscription } from '../../client/subscription.ts';
 import type { Clock } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { systemRandom } from '../../core/random.ts';
-import type { PlanOperation } from '../../plan/plan.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import {
   type Answer,
   answersPrefix,
@@ -19,31 +17,8 @@ import {
   jobsChannel,
   type PaceChange,
   parseAnswer,
+  type RunningJob,
 } from './messages.ts';
-
-export interface RunningJob {
-  readonly id: string;
-  readonly operation: PlanOperation;
-  /** ISO 8601. */
-  readonly startedAt: string;
-  /** Name of its host. */
-  readonly host: string;
-  readonly pid: number;
-  readonly slots: { readonly done: number; readonly total: number };
-  /** `total`: null until the keys of all slots are counted. */
-  readonly keys: { readonly done: number; readonly total: number | null };
-  /** Measured over the last seconds. */
-  readonly keysPerSecond: number;
-  readonly limits: {
-    readonly paused: boolean;
-    readonly keysPerSecond: number | null;
-    readonly maxPauseMs: number | null;
-    /** null: the job runs a trib that has no such limit. */
-    readonly maxLoadPercent: number | null;
-  };
-  /** The masters on which it leaves time to other clients at present. */
-  readonly givesWayOn: readonly Address[];
-}
 
 /** A job whose host has lost its network may still be subscribed, but does not answer. */
 const answerTimeoutMs = 1000;

@@ -9,8 +9,7 @@ import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
-import type { MoveSlots } from '../../plan/plan.ts';
-import type { Shard } from '../../plan/shards.ts';
+import type { MoveSlots, Shard } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
@@ -19,7 +18,7 @@ import { Conflict } from '../../runtime/conflict.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
-import { takeUnclaimed } from './set-slot.ts';
+import { takeUnclaimed } from '../../transfer/slot-commands.ts';
 
 /**
  * Source and target. Their connections belong to this move alone, so that closing them aborts commands that wait for

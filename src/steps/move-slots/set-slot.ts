@@ -11,12 +11,12 @@
  * the slot; but for the last slot of a move it learns from gossip, which clears its bits. See close.ts for when the
  * target may take slots.
  */
+
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { pollFor, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
-import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import {
   announcesTakenSlots,
@@ -29,7 +29,6 @@ import {
 import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import {
-  demandAll,
   demandAtOnce,
   lacksReplicas,
   refuseAny,
@@ -37,6 +36,7 @@ import {
   sendUntilReplicated,
   setSlots,
   setStable,
+  takeUnclaimed,
 } from '../../transfer/slot-commands.ts';
 import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
@@ -105,18 +105,6 @@ export async function retakeLostSlots({ step, target }: Ends, slots: readonly nu
   const lost = slots.filter((slot) => !owned.has(slot));
   if (lost.length > 0 && isMaster(own)) await takeUnclaimed(step, target, lost);
   return lost;
-}
-
-/** Makes the target take slots that no node claims, with a new config epoch. */
-export async function takeUnclaimed(
-  step: MoveSlots,
-  target: NodeClient,
-  slots: readonly number[],
-): Promise<void> {
-  await demandAll(target, [
-    ...setSlots(slots, 'IMPORTING', step.source.id),
-    ...setSlots(slots, 'NODE', step.target.id),
-  ]);
 }
 
 /** A packet may wait 40 ms for an acknowledgement. Nodes that miss this limit are notified with SETSLOT. */

@@ -29,7 +29,7 @@ import {
   type KeyName,
 } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
-import type { Write } from './feed.ts';
+import type { Write } from './effects.ts';
 import { copyInParts } from './in-parts.ts';
 import { type Copy, type LargeKeys, largeKeyBytes } from './large-keys.ts';
 import type { Obstacles } from './obstacles.ts';

@@ -2,9 +2,17 @@
  * Tells from a command in a replication stream what may have changed. It may name too much, which only costs a read,
  * but never too little. Pure.
  */
+
 import type { Reply } from '../../client/command.ts';
 import { isSlot, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { allSlots } from '../../transfer/live/shard.ts';
+import { allSlots, type Position } from '../../transfer/live/shard.ts';
+
+/** A command of the stream, at the position of its end. */
+export interface Write extends Position {
+  /** As the DataSet numbers it. */
+  readonly db: number;
+  readonly args: readonly string[];
+}
 
 export type Effect =
   | { readonly kind: 'none' | 'functions' }

@@ -10,16 +10,9 @@ import { delay, within } from '../../core/clock.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
-import { continues, hasBacklog, type Position, positionIn, type Shard } from '../../transfer/live/shard.ts';
+import { continues, hasBacklog, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { FeedState } from './checkpoint.ts';
-import { type Effect, effectOf, type KeyPositions, keyPositionsIn } from './effects.ts';
-
-/** A command of the stream, at the position of its end. */
-export interface Write extends Position {
-  /** As the DataSet numbers it. */
-  readonly db: number;
-  readonly args: readonly string[];
-}
+import { type Effect, effectOf, type KeyPositions, keyPositionsIn, type Write } from './effects.ts';
 
 const replicaTimeoutMs = 500;
 const replicaConnectMs = 1000;

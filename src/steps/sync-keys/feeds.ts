@@ -18,8 +18,8 @@ import {
 } from '../../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
 import type { FeedState } from './checkpoint.ts';
-import type { Effect } from './effects.ts';
-import { Feed, type Write } from './feed.ts';
+import type { Effect, Write } from './effects.ts';
+import { Feed } from './feed.ts';
 
 export interface FeedListener {
   onWrite(write: Write, effect: Effect): void;

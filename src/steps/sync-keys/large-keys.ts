@@ -5,7 +5,7 @@
 import type { Moment } from '../../transfer/live/data-set.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { UNKNOWN_DB } from './changes.ts';
-import type { Write } from './feed.ts';
+import type { Write } from './effects.ts';
 import { repeatableFor } from './repeatable.ts';
 
 export const largeKeyBytes = 32_000;

@@ -11,8 +11,7 @@ import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey, type Scope } from '../../transfer/live/scope.ts';
 import type { Position } from '../../transfer/live/shard.ts';
 import { UNKNOWN_DB } from './changes.ts';
-import type { Effect } from './effects.ts';
-import type { Write } from './feed.ts';
+import type { Effect, Write } from './effects.ts';
 
 export interface SavedUsage extends SourceUsage {
   /** Of the last write that is counted. The next run may read it again. */

@@ -1,6 +1,6 @@
 /** Words the warnings about writes of the source whose keys a sync cannot tell. Pure. */
 import { escapeControls } from '../../core/escape.ts';
-import type { Write } from './feed.ts';
+import type { Write } from './effects.ts';
 
 export function keylessWarning(write: Write): string {
   return `The source has executed ${commandOf(write)}, which names no key. Its effect is not copied.`;

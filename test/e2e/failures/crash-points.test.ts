@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import type { Finding } from '../../../src/cluster/health.ts';
+import type { Finding } from '../../../src/cluster/finding.ts';
 import { check } from '../../../src/operations/check/run.ts';
 import { reshard } from '../../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';

@@ -1,5 +1,5 @@
 /** Compares data sets of all types by the DUMP and expiry of every key, on one or several servers. */
-import type { RdbValue } from '../../../src/protocol/rdb/objects.ts';
+
 import {
   decodeObject,
   isSameObject,
@@ -7,6 +7,7 @@ import {
   type RawObject,
 } from '../../../src/protocol/rdb/raw-object.ts';
 import { isSameValue } from '../../../src/protocol/rdb/same-value.ts';
+import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 import { isUnknownCommand } from '../../../src/protocol/text/server-replies.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 

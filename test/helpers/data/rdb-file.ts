@@ -1,7 +1,7 @@
 /** Reads the keys of an RDB file and verifies its checksum, with the project's own reader. */
 import { readFileSync } from 'node:fs';
-import type { RdbValue } from '../../../src/protocol/rdb/objects.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
+import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 
 /** Returns values by "database key". Throws if the file is incomplete. */
 export function keysOfRdb(path: string): Map<string, RdbValue> {

@@ -7,8 +7,9 @@ import { List } from '../../../src/node/keyspace/types/list/list.ts';
 import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import { RdbEncoder } from '../../../src/node/persistence/rdb-encoder.ts';
 import { Snapshot } from '../../../src/node/persistence/snapshot.ts';
-import type { RdbSource, RdbValue } from '../../../src/protocol/rdb/objects.ts';
+import type { RdbSource } from '../../../src/protocol/rdb/objects.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
+import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 function encoderOf(databases: readonly Database[]): RdbEncoder {

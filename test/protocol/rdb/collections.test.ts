@@ -2,9 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { ByteReader, BytesError, ByteWriter } from '../../../src/core/bytes.ts';
 import { isDumpIntact, readDump, writeDump } from '../../../src/protocol/rdb/dump.ts';
 import { readPlainHash } from '../../../src/protocol/rdb/hashes.ts';
-import { type RdbCollection, type RdbValue, readObject } from '../../../src/protocol/rdb/objects.ts';
+import { readObject } from '../../../src/protocol/rdb/objects.ts';
 import { readPlainSet } from '../../../src/protocol/rdb/sets.ts';
 import { readBinarySortedSet, readDecimalSortedSet } from '../../../src/protocol/rdb/sorted-sets.ts';
+import type { RdbCollection, RdbValue } from '../../../src/protocol/rdb/values.ts';
 import { decode, payloads, plain, sourceOf } from './payloads.ts';
 
 const asCollection = (value: RdbValue): RdbCollection => {

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ByteReader, BytesError, ByteWriter } from '../../../src/core/bytes.ts';
 import { readModuleName } from '../../../src/protocol/rdb/modules.ts';
-import type { RdbValue } from '../../../src/protocol/rdb/objects.ts';
 import { objectFor, UnsupportedType } from '../../../src/protocol/rdb/older-formats.ts';
 import {
   decodeObject,
@@ -11,6 +10,7 @@ import {
   type RawObject,
 } from '../../../src/protocol/rdb/raw-object.ts';
 import { type RdbKey, RdbScanner } from '../../../src/protocol/rdb/scanner.ts';
+import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 import { type RecordedFile, recordedFile } from '../../fixtures/rdb/files.ts';
 import { payloads } from './payloads.ts';
 

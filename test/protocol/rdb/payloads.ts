@@ -1,13 +1,8 @@
 /** Loads the recorded DUMP payloads of test/fixtures/rdb, which cover every type and encoding. */
 import { readFileSync } from 'node:fs';
 import { ByteReader } from '../../../src/core/bytes.ts';
-import {
-  type RdbCollection,
-  type RdbEncoding,
-  type RdbSource,
-  type RdbValue,
-  readObject,
-} from '../../../src/protocol/rdb/objects.ts';
+import { type RdbEncoding, type RdbSource, readObject } from '../../../src/protocol/rdb/objects.ts';
+import type { RdbCollection, RdbValue } from '../../../src/protocol/rdb/values.ts';
 import type { RdbVectorSet } from '../../../src/protocol/rdb/vector-sets.ts';
 
 /** The recorded type numbers of each data type. */

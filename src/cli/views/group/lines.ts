@@ -1,5 +1,6 @@
 /** Lines about a group of Sentinels for pipes: the result of a check, and the table of nodes. */
 import type { Severity } from '../../../core/severity.ts';
+import type { GroupFinding } from '../../../sentinel/finding.ts';
 import {
   type Group,
   latestView,
@@ -9,7 +10,6 @@ import {
   serversOf,
   watchersOf,
 } from '../../../sentinel/group.ts';
-import type { GroupFinding } from '../../../sentinel/health.ts';
 import { follows } from '../../../sentinel/servers.ts';
 import type { Colour, Paint } from '../../style.ts';
 import type { Table } from '../table.ts';

@@ -1,6 +1,7 @@
 /** Shows a group of Sentinels on a terminal: its problems, its nodes, and a summary. */
+
+import type { GroupFinding } from '../../../sentinel/finding.ts';
 import { type Group, nameOf, watchersOf } from '../../../sentinel/group.ts';
-import type { GroupFinding } from '../../../sentinel/health.ts';
 import type { Session } from '../../session.ts';
 import { groupRows } from '../group/lines.ts';
 import { columns } from './columns.ts';

@@ -1,7 +1,7 @@
 /** Result of a check on a terminal: problems first, then a summary of the cluster. */
 
 import { totalKeys } from '../../../cluster/copies.ts';
-import type { Finding } from '../../../cluster/health.ts';
+import type { Finding } from '../../../cluster/finding.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/impact.ts';
 import { mastersOf, type Topology } from '../../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';

@@ -3,7 +3,7 @@
  * fixes it. Omits findings that only result from another one.
  */
 
-import type { Finding, FindingKind, Severity } from '../../../cluster/health.ts';
+import type { Finding, FindingKind } from '../../../cluster/finding.ts';
 import { type OpenSlots, openSlotsIn } from '../../../cluster/open-slots.ts';
 import type { SlotReport } from '../../../cluster/slot-report.ts';
 import {
@@ -13,10 +13,11 @@ import {
   nodeById,
   type Topology,
 } from '../../../cluster/topology.ts';
+import type { Severity } from '../../../core/severity.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
+import type { RunningJob } from '../../../runtime/jobs/messages.ts';
 import type { MovingSlots } from '../../../runtime/jobs/moving-slots.ts';
-import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
 import type { Session } from '../../session.ts';
 import { adviceOf, rootFindings } from '../advice.ts';
 import { counted, notice, paragraph, shortRanges } from './text.ts';

@@ -1,5 +1,6 @@
 /** Interface of a data type. Commands for keys of any type, DUMP, RESTORE and replication use it. */
-import type { RdbSource, RdbValue } from '../../../protocol/rdb/objects.ts';
+import type { RdbSource } from '../../../protocol/rdb/objects.ts';
+import type { RdbValue } from '../../../protocol/rdb/values.ts';
 import type { Config } from '../../config/config.ts';
 import type { Hasher } from '../hasher.ts';
 import type { EncodingHint, TypeName, Value } from '../value.ts';

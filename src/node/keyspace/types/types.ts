@@ -1,6 +1,6 @@
 /** Lists the data types and finds the type of a value. */
 import { BytesError } from '../../../core/bytes.ts';
-import type { RdbValue } from '../../../protocol/rdb/objects.ts';
+import type { RdbValue } from '../../../protocol/rdb/values.ts';
 import type { TypeName, Value } from '../value.ts';
 import { hashType } from './hash/row.ts';
 import { listType } from './list/row.ts';

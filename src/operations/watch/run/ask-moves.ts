@@ -3,8 +3,14 @@
 import { ifFailed } from '../../../client/command.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { withViews } from '../../../cluster/merge.ts';
-import { eachOnce, type MeasuredMigration } from '../../../cluster/migrations.ts';
-import { mastersOf, nodeById, type Topology, viewsOf } from '../../../cluster/topology.ts';
+import { eachOnce } from '../../../cluster/migrations.ts';
+import {
+  type MeasuredMigration,
+  mastersOf,
+  nodeById,
+  type Topology,
+  viewsOf,
+} from '../../../cluster/topology.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import { fetchNodes } from '../../../survey/cluster-nodes.ts';
 import { askMigrations, keysInMigration } from '../../../survey/migrations.ts';

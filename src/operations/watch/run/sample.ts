@@ -1,12 +1,11 @@
 /** Defines the replies of all nodes at one time, as collected by the watch. Types only. */
-import type { Finding } from '../../../cluster/health.ts';
-import type { MeasuredMigration } from '../../../cluster/migrations.ts';
-import type { Topology } from '../../../cluster/topology.ts';
+import type { Finding } from '../../../cluster/finding.ts';
+import type { MeasuredMigration, Topology } from '../../../cluster/topology.ts';
 import type { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import type { Address } from '../../../protocol/text/addresses.ts';
-import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
+import type { RunningJob } from '../../../runtime/jobs/messages.ts';
+import type { GroupFinding } from '../../../sentinel/finding.ts';
 import type { Group } from '../../../sentinel/group.ts';
-import type { GroupFinding } from '../../../sentinel/health.ts';
 
 /** Values queried in every round. */
 export interface Pulse {

@@ -1,7 +1,7 @@
 /** Derives the state that a watch shows from samples: rates, lags, moves, and a log of events. Pure. */
 import { isOfTemporarySetting } from '../../../cluster/drift.ts';
 import type { Topology } from '../../../cluster/topology.ts';
-import type { RunningJob } from '../../../runtime/jobs/running-jobs.ts';
+import type { RunningJob } from '../../../runtime/jobs/messages.ts';
 import type { Group } from '../../../sentinel/group.ts';
 import { changesBetween, type LoggedEvent } from './changes.ts';
 import { type MoveLog, type MoveState, nextMoves } from './moves.ts';

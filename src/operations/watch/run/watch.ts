@@ -4,7 +4,8 @@
  * second.
  */
 import type { ClientPool } from '../../../client/pool.ts';
-import { type Finding, type FindingKind, findProblems, hasErrors } from '../../../cluster/health.ts';
+import type { Finding, FindingKind } from '../../../cluster/finding.ts';
+import { findProblems, hasErrors } from '../../../cluster/health.ts';
 import { openSlotsIn } from '../../../cluster/open-slots.ts';
 import { type ClusterNode, hasAddress, mastersOf, type Topology } from '../../../cluster/topology.ts';
 import { type Clock, delay } from '../../../core/clock.ts';
@@ -12,8 +13,9 @@ import { messageOf } from '../../../core/errors.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../../protocol/text/addresses.ts';
 import { versionFrom } from '../../../protocol/text/server-replies.ts';
+import type { RunningJob } from '../../../runtime/jobs/messages.ts';
 import { movingSlots } from '../../../runtime/jobs/moving-slots.ts';
-import { type RunningJob, runningJobs } from '../../../runtime/jobs/running-jobs.ts';
+import { runningJobs } from '../../../runtime/jobs/running-jobs.ts';
 import { openPool } from '../../../runtime/open-pool.ts';
 import type { SeededOptions } from '../../../runtime/options.ts';
 import { IsSentinel } from '../../../survey/ask-node.ts';

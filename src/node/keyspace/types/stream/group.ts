@@ -4,7 +4,7 @@
  * Source: Redis stream.h streamCG, streamConsumer, streamNACK; t_stream.c streamDelConsumer.
  */
 import type { Int64 } from '../../../../core/int64.ts';
-import type { RdbStreamGroup } from '../../../../protocol/rdb/objects.ts';
+import type { RdbStreamGroup } from '../../../../protocol/rdb/values.ts';
 import type { StreamId } from '../../../../protocol/text/stream-id.ts';
 import { Counted, textBytes } from '../memory.ts';
 import { IdList } from './id-list.ts';

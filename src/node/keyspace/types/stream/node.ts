@@ -5,8 +5,8 @@
  * Source: Redis t_stream.c streamAppendItem, streamTrim, streamIteratorRemoveEntry.
  */
 import { integerBytes } from '../../../../protocol/rdb/listpack.ts';
-import type { RdbStreamEntry, RdbStreamNode } from '../../../../protocol/rdb/objects.ts';
 import { entryBytes, nodeHeaderBytes } from '../../../../protocol/rdb/stream-nodes.ts';
+import type { RdbStreamEntry, RdbStreamNode } from '../../../../protocol/rdb/values.ts';
 import { compareIds, type StreamId, type Uint64 } from '../../../../protocol/text/stream-id.ts';
 import { Counted, textBytes } from '../memory.ts';
 import { firstFrom } from './id-list.ts';

@@ -4,13 +4,13 @@
  * Source: Redis t_stream.c (streamAppendItem, streamTrim, streamDeleteItem).
  */
 import type { Int64 } from '../../../../core/int64.ts';
-import type { RdbStream } from '../../../../protocol/rdb/objects.ts';
 import {
   addCounts,
   entriesUpTo,
   hasGapsFrom,
   type StreamCounts,
 } from '../../../../protocol/rdb/stream-counter.ts';
+import type { RdbStream } from '../../../../protocol/rdb/values.ts';
 import { compareIds, MAX_ID, MIN_ID, type StreamId } from '../../../../protocol/text/stream-id.ts';
 import type { Collection } from '../../value.ts';
 import { Counted } from '../memory.ts';

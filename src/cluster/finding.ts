@@ -1,0 +1,80 @@
+/** Defines a finding: a problem or a risk of a cluster, as data. health.ts collects them. Pure. */
+
+import type { Severity } from '../core/severity.ts';
+import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import type { Remedy } from './remedy.ts';
+import type { ClusterNode } from './topology.ts';
+
+export type FindingKind =
+  | 'master-unavailable'
+  | 'master-lost-data'
+  | 'stranded-keys'
+  | 'partition'
+  | 'split-brain'
+  | 'two-clusters'
+  | 'replica-without-master'
+  | 'outsider'
+  | 'no-failover-majority'
+  | 'no-automatic-failover'
+  | 'misplaced-keys'
+  | 'not-in-cluster'
+  | 'unreachable'
+  | 'failing'
+  | 'disagreement'
+  | 'open-slots'
+  | 'open-on-replica'
+  | 'uncovered-slots'
+  | 'multiple-owners'
+  | 'unknown-node'
+  | 'unknown-master'
+  | 'broken-link'
+  | 'epoch-collision'
+  | 'replica-without-link'
+  | 'replica-behind'
+  | 'replica-beside-master'
+  | 'majority-at-risk'
+  | 'uneven-masters'
+  | 'configuration-drift'
+  | 'master-without-replica'
+  | 'not-serving'
+  | 'refuses-writes'
+  | 'incompatible-servers'
+  | 'failed-migration'
+  | 'untested-version'
+  | 'migrating-slots';
+
+export interface Finding {
+  readonly kind: FindingKind;
+  readonly severity: Severity;
+  /** A sentence that names nodes by address. */
+  readonly message: string;
+  /** IDs of the affected nodes. */
+  readonly nodes: readonly string[];
+  readonly slots: readonly SlotRange[];
+  /** What to do, in this order. A symptom has none of its own. */
+  readonly remedies?: readonly Remedy[];
+  /** The remedies, or those of its cause, as sentences with command lines between backquotes. */
+  readonly cure?: string;
+  /** For a symptom: the kind of the finding that explains it. */
+  readonly causedBy?: FindingKind;
+  /** The nodes that hold data of the slots. */
+  readonly copies?: readonly CopyReport[];
+}
+
+export interface CopyReport {
+  readonly id: string;
+  readonly address: string;
+  readonly keys: number;
+  readonly replicationId: string | null;
+  readonly offset: number | null;
+}
+
+export function finding(
+  kind: FindingKind,
+  severity: Severity,
+  message: string,
+  nodes: readonly ClusterNode[],
+  slots: readonly SlotRange[] = [],
+): Finding {
+  return { kind, severity, message, nodes: nodes.map(({ id }) => id), slots };
+}

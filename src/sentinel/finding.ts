@@ -1,0 +1,61 @@
+/** Defines a finding about a group of Sentinels, as data. health.ts collects them. Pure. */
+
+import type { Severity } from '../core/severity.ts';
+import type { Address } from '../protocol/text/addresses.ts';
+import { nameOf, type WatchedMaster } from './group.ts';
+
+export type GroupFindingKind =
+  | 'no-master'
+  | 'master-down'
+  | 'unreachable-address'
+  | 'wrong-role'
+  | 'reported-down'
+  | 'no-majority'
+  | 'no-quorum'
+  | 'disagreement'
+  | 'unknown-sentinel'
+  | 'same-id'
+  | 'stale-sentinel'
+  | 'tilt'
+  | 'few-sentinels'
+  | 'majority-at-risk'
+  | 'master-without-replica'
+  | 'no-candidate'
+  | 'unknown-age'
+  | 'old-candidate'
+  | 'master-lost-data'
+  | 'other-history'
+  | 'refuses-writes'
+  | 'stale-replica'
+  | 'other-master'
+  | 'replica-without-link'
+  | 'replica-behind'
+  | 'never-promoted'
+  | 'wrong-password'
+  | 'configuration-drift'
+  | 'failover';
+
+export interface GroupFinding {
+  readonly kind: GroupFindingKind;
+  readonly severity: Severity;
+  /** Name of the master that it concerns, if it is one. */
+  readonly master?: string;
+  /** A sentence that names nodes by address. */
+  readonly message: string;
+  /** Addresses of the affected nodes: "host:port". */
+  readonly nodes: readonly string[];
+  /** The remedy: a sentence with command lines between backquotes. */
+  readonly cure?: string;
+}
+
+export function found(
+  kind: GroupFindingKind,
+  severity: Severity,
+  { name }: WatchedMaster,
+  message: string,
+  nodes: readonly { readonly address: Address }[],
+  cure?: string,
+): GroupFinding {
+  const finding = { kind, severity, master: name, message, nodes: nodes.map(nameOf) };
+  return cure === undefined ? finding : { ...finding, cure };
+}

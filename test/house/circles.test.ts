@@ -1,0 +1,27 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { folderOf, src } from './folders.ts';
+
+/** Includes types. Leaves out `import()`, which loads a file only when it is needed. */
+function importsOf(file: string): string[] {
+  const found = readFileSync(file, 'utf8').matchAll(/^(?:import|export)\b[^;']*'(\.[^']+\.ts)';/gm);
+  return Array.from(found, ([, specifier = '']) => resolve(dirname(file), specifier));
+}
+
+it('files outside src/node do not import each other in a circle', () => {
+  const circles: string[] = [];
+  const visited = new Set<string>();
+  const visit = (file: string, path: readonly string[]): void => {
+    if (path.includes(file)) {
+      const circle = [...path.slice(path.indexOf(file)), file];
+      circles.push(circle.map((each) => relative(src, each)).join(' -> '));
+    }
+    if (visited.has(file) || folderOf(file) === 'node') return;
+    visited.add(file);
+    for (const target of importsOf(file)) visit(target, [...path, file]);
+  };
+  for (const name of readdirSync(src, { recursive: true, encoding: 'utf8' }))
+    if (name.endsWith('.ts')) visit(join(src, name), []);
+  expect(circles, 'Move what both need into a file of its own').toEqual([]);
+});
