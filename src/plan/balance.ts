@@ -153,13 +153,10 @@ function isOver({ load, expected, exact, weight, own }: Holder, thresholdPercent
 function transferSlots(holders: readonly Holder[]): Transfer[] {
   const transfers = new Transfers(allEqual);
   moveOpenSlots(holders, transfers);
-  const lacking = takers(holders);
-  for (const source of givers(holders)) {
-    for (const target of lacking) {
-      const most = Math.min(source.due, -target.due);
-      if (most > 0)
-        transfers.move(source, target, pickSlots(source.own, target.own, allEqual, { load: most, most }));
-    }
+  for (const [source, target] of pairsOf(holders)) {
+    const most = Math.min(source.due, -target.due);
+    if (most > 0)
+      transfers.move(source, target, pickSlots(source.own, target.own, allEqual, { load: most, most }));
   }
   return transfers.all();
 }
@@ -205,19 +202,13 @@ function transferLoad(
   for (const far of [true, false]) {
     settle();
     if (far) limitToNeed(holders, bounds);
-    const lacking = takers(holders);
-    for (const source of givers(holders)) {
-      for (const target of lacking) {
-        if (!far && !isOver(source, thresholdPercent) && !isOver(target, thresholdPercent)) continue;
-        const load = Math.min(source.due, -target.due);
-        const most = Math.min(source.load - bounds(source).low, bounds(target).high - target.load);
-        if (load <= tolerance || most <= 0) continue;
-        transfers.move(
-          source,
-          target,
-          pickSlots(source.own, target.own, loads, { load, most: Math.max(load, most) }),
-        );
-      }
+    for (const [source, target] of pairsOf(holders)) {
+      if (!far && !isOver(source, thresholdPercent) && !isOver(target, thresholdPercent)) continue;
+      const load = Math.min(source.due, -target.due);
+      const most = Math.min(source.load - bounds(source).low, bounds(target).high - target.load);
+      if (load <= tolerance || most <= 0) continue;
+      const slots = pickSlots(source.own, target.own, loads, { load, most: Math.max(load, most) });
+      transfers.move(source, target, slots);
     }
   }
   return transfers.all();
@@ -281,6 +272,12 @@ function moveOpenSlots(holders: readonly Holder[], transfers: Transfers): void {
       }
     }
   }
+}
+
+/** Each giver with each taker, in the order in which they exchange slots. */
+function pairsOf(holders: readonly Holder[]): (readonly [source: Holder, target: Holder])[] {
+  const lacking = takers(holders);
+  return givers(holders).flatMap((source) => lacking.map((target) => [source, target] as const));
 }
 
 /** Largest surplus first. */

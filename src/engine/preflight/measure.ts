@@ -8,6 +8,7 @@ import type { RestoreFiles, Step } from '../../plan/plan.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
 import { selectionOfStep } from '../../plan/steps/restore-files.ts';
 import { estimateKeyBytes } from '../../protocol/rdb/memory-size.ts';
+import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
@@ -234,18 +235,19 @@ async function measureFiles(step: RestoreFiles, routes: readonly Route[], scope:
   const targets = routes.map(({ target }) => scope.connect(target));
   const nowMs = (await earliestClock(targets, scope.clock)).nowMs();
   const wanted = new KeyScope(selectionOfStep(step));
+  const add = (found: RdbKey): void => {
+    const { db, object, expireAtMs } = found;
+    const load = byId.get(owners[keySlot(found.key)]?.id ?? '');
+    if (load === undefined || (expireAtMs !== -1 && expireAtMs <= nowMs)) return;
+    const key = Buffer.from(found.key, 'latin1');
+    if (load.keys++ < measuredKeys.rough) load.sample.push(key);
+    if (object.body.length > load.limit)
+      load.largeKeys.push({ key, bytes: object.body.length, isPayload: true });
+    load.unweighed.push({ db, key, bytes: estimateKeyBytes(found, load.target.info) });
+  };
   for (const file of step.files) {
     for await (const { keys } of readKeysOf(file)) {
-      for (const found of keys.flatMap((key) => wanted.fromSource(key) ?? [])) {
-        const { db, object, expireAtMs } = found;
-        const load = byId.get(owners[keySlot(found.key)]?.id ?? '');
-        if (load === undefined || (expireAtMs !== -1 && expireAtMs <= nowMs)) continue;
-        const key = Buffer.from(found.key, 'latin1');
-        if (load.keys++ < measuredKeys.rough) load.sample.push(key);
-        if (object.body.length > load.limit)
-          load.largeKeys.push({ key, bytes: object.body.length, isPayload: true });
-        load.unweighed.push({ db, key, bytes: estimateKeyBytes(found, load.target.info) });
-      }
+      for (const found of keys.flatMap((key) => wanted.fromSource(key) ?? [])) add(found);
       // A resumed restore finds keys that are there already.
       for (const load of loads) load.bytes += await growthBy(load.unweighed.splice(0), load.target, scope);
     }

@@ -1,4 +1,5 @@
 /** Plans what is left of `trib add-node --if-not-exists` for a node that may have joined already. Pure. */
+
 import { isSettled, withViews } from '../../cluster/merge.ts';
 import {
   answeringNodes,
@@ -15,9 +16,15 @@ import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type AddNodePlan, refTo } from '../../plan/plan.ts';
-import { areClones, clonesFound } from '../../plan/same-ids.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type AddNodeRequest, masterFor, type Newcomer, planJoin, refuseLibraries } from './plan.ts';
+import {
+  type AddNodeRequest,
+  masterFor,
+  type Newcomer,
+  planJoin,
+  refuseClone,
+  refuseLibraries,
+} from './plan.ts';
 
 /**
  * Undefined if the node is a member as requested. Failovers swap the roles in a shard, so a node with slots or with a
@@ -29,9 +36,7 @@ export function planRestOfAddNode(
   request: AddNodeRequest,
 ): AddNodePlan | undefined {
   const { node } = newcomer;
-  const twin = nodeById(topology, node.id)?.view;
-  if (twin !== undefined && node.view !== undefined && areClones(twin, node.view))
-    throw clonesFound([twin, node.view]);
+  refuseClone(topology, node);
   const masterId = nodeById(topology, request.masterId ?? '')?.masterId ?? request.masterId;
   const members = answeringNodes(topology);
   const holders = members.filter(({ slotCount }) => slotCount > 0);

@@ -70,10 +70,8 @@ export function planJoin(
 
 /** Throws a TribError ("unsafe") if the node is in a cluster or not empty. */
 export function refuseNewcomer(topology: Topology, { node, libraries }: Newcomer): void {
-  const member = nodeById(topology, node.id);
-  if (member !== undefined) {
-    if (member.view !== undefined && node.view !== undefined && areClones(member.view, node.view))
-      throw clonesFound([member.view, node.view]);
+  refuseClone(topology, node);
+  if (nodeById(topology, node.id) !== undefined) {
     throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is already in this cluster.`, {
       hint: 'To list the nodes of the cluster, use trib nodes.',
     });
@@ -81,6 +79,12 @@ export function refuseNewcomer(topology: Topology, { node, libraries }: Newcomer
   refuseUsed(node);
   for (const other of topology.nodes) refuseMixture([other, node]);
   refuseLibraries({ node, libraries });
+}
+
+/** Throws a TribError ("unsafe") if a member of the cluster is another process with the ID of the node. */
+export function refuseClone(topology: Topology, { id, view }: ClusterNode): void {
+  const twin = nodeById(topology, id)?.view;
+  if (twin !== undefined && view !== undefined && areClones(twin, view)) throw clonesFound([twin, view]);
 }
 
 /** Throws a TribError ("unsafe") if the node has functions. */

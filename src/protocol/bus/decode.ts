@@ -111,15 +111,9 @@ function decodePing(type: PingBody['type'], packet: Buffer, reader: ByteReader, 
   let clientIpv4 = '';
   let clientIpv6 = '';
   const forgotten: ForgottenNode[] = [];
-  // Servers before 7.0 have no extensions; without the flag, the count is reserved bytes.
   const isValkey = (header.flags & nodeFlag.lightPublish) !== 0;
-  const extended = (header.messageFlags & messageFlag.extensions) !== 0;
-  for (let left = extended ? packet.readUInt16BE(at.extensions) : 0; left > 0; left--) {
-    const length = reader.u32be();
-    const kind = reader.u16be();
-    if (length < EXTENSION_HEADER_BYTES || length % 8 !== 0)
-      throw new BusError(`extension of ${length} bytes without proper padding`);
-    reader.take(2);
+  for (let left = countExtensions(packet, header); left > 0; left--) {
+    const { kind, length } = decodeExtensionHeader(reader);
     const start = reader.offset;
     const content = reader.latin1(length - EXTENSION_HEADER_BYTES);
     if (kind === extensionType.hostname) hostname = textOf(content, hostnamePattern, 'hostname');
@@ -138,6 +132,20 @@ function decodePing(type: PingBody['type'], packet: Buffer, reader: ByteReader, 
   const isPlain = humanName + shardId + clientIpv4 + clientIpv6 === '' && forgotten.length === 0;
   const extensions = isPlain ? undefined : { humanName, shardId, forgotten, clientIpv4, clientIpv6 };
   return requireEnd(reader, { type, gossip, hostname, extensions });
+}
+
+/** Servers before 7.0 have no extensions; without the flag, the count is reserved bytes. */
+function countExtensions(packet: Buffer, { messageFlags }: BusHeader): number {
+  return (messageFlags & messageFlag.extensions) === 0 ? 0 : packet.readUInt16BE(at.extensions);
+}
+
+function decodeExtensionHeader(reader: ByteReader): { readonly kind: number; readonly length: number } {
+  const length = reader.u32be();
+  const kind = reader.u16be();
+  if (length < EXTENSION_HEADER_BYTES || length % 8 !== 0)
+    throw new BusError(`extension of ${length} bytes without proper padding`);
+  reader.take(2);
+  return { kind, length };
 }
 
 function decodePublish(type: PublishBody['type'], reader: ByteReader): PublishBody {

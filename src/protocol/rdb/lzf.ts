@@ -41,6 +41,7 @@ function matchLength(bytes: Uint8Array, from: number, at: number, end: number): 
  * Compresses the bytes [0, end) of `input` into `output` and returns the compressed length, or 0 if it would exceed
  * `limit`. `output` must have room for `limit` + 4 bytes.
  */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: hot loop, with its state in local variables
 export function lzfCompress(input: Uint8Array, end: number, output: Uint8Array, limit: number): number {
   if (end === 0 || limit === 0) return 0;
   if (nextBase > 0x7fffffff - end) {
@@ -115,6 +116,7 @@ export function lzfCanExpandTo(compressedLength: number, length: number): boolea
 }
 
 /** Decompresses the bytes [start, end) of `input`. Throws BytesError unless they fill `output` exactly. */
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: hot loop, with its state in local variables
 export function lzfDecompress(input: Uint8Array, start: number, end: number, output: Uint8Array): void {
   let at = start;
   let out = 0;

@@ -24,10 +24,7 @@ const FIRST_IMMEDIATE = 0xf1;
 
 /** Returns all entries as latin1 text. Throws BytesError. */
 export function readZiplist(bytes: Buffer): string[] {
-  const last = bytes.length - 1;
-  if (last < HEADER_BYTES) throw new BytesError('ziplist: no header');
-  if (bytes.readUInt32LE(0) !== bytes.length) throw new BytesError('ziplist: wrong length in the header');
-  if (bytes[last] !== END) throw new BytesError('ziplist: no end mark');
+  const last = checkedEnd(bytes);
   const tail = bytes.readUInt32LE(4);
   const entries: string[] = [];
   let at = HEADER_BYTES;
@@ -51,6 +48,15 @@ export function readZiplist(bytes: Buffer): string[] {
   if (count !== COUNT_UNKNOWN && count !== entries.length)
     throw new BytesError(`ziplist: ${entries.length} entries, ${count} in the header`);
   return entries;
+}
+
+/** The offset of the end mark. Throws BytesError. */
+function checkedEnd(bytes: Buffer): number {
+  const last = bytes.length - 1;
+  if (last < HEADER_BYTES) throw new BytesError('ziplist: no header');
+  if (bytes.readUInt32LE(0) !== bytes.length) throw new BytesError('ziplist: wrong length in the header');
+  if (bytes[last] !== END) throw new BytesError('ziplist: no end mark');
+  return last;
 }
 
 /** Adds the entry whose encoding is at `at`, and returns the offset of the next entry. */

@@ -96,6 +96,7 @@ export class PlainRequests {
     if (requests.length > 1) listener(requests);
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every request of the node
   #read(bytes: Buffer, from: number, end: number, likelyKey: string): string[] | undefined {
     const texts = this.#texts;
     let at = from + 2;

@@ -147,6 +147,7 @@ export class RequestParser {
    * Returns the arguments of the next request as latin1 strings; never empty. Undefined if it needs more input, or if
    * `error` is set.
    */
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every request of the node
   next(): string[] | undefined {
     for (;;) {
       if (this.error !== undefined) return undefined;
@@ -289,19 +290,25 @@ export class RequestParser {
       return this.#fail(`expected '$', got '${got}`, 'expected $ but got something else');
     }
     const count = parseInt64(this.#bytes.latin1Slice(this.#at + 1, newline));
-    const value = count === undefined ? undefined : Number(count);
-    if (multibulk) {
-      if (value === undefined || value > multibulkLimit)
-        return this.#fail('invalid multibulk length', 'invalid mbulk count');
-      if (this.authRequired && value > unauthenticatedArgs)
-        return this.#fail('unauthenticated multibulk length', 'unauth mbulk count');
-    } else {
-      if (value === undefined || value < 0 || value > this.maxBulkBytes)
-        return this.#fail('invalid bulk length', 'invalid bulk length');
-      if (this.authRequired && value > unauthenticatedBulkBytes)
-        return this.#fail('unauthenticated bulk length', 'unauth bulk length');
-    }
-    this.#scanned = this.#at = newline + 2;
+    const value = multibulk ? this.#validArgCount(Number(count)) : this.#validBulkLength(Number(count));
+    if (value !== undefined) this.#scanned = this.#at = newline + 2;
+    return value;
+  }
+
+  /** `value`: NaN if the text is no integer. */
+  #validArgCount(value: number): number | undefined {
+    if (Number.isNaN(value) || value > multibulkLimit)
+      return this.#fail('invalid multibulk length', 'invalid mbulk count');
+    if (this.authRequired && value > unauthenticatedArgs)
+      return this.#fail('unauthenticated multibulk length', 'unauth mbulk count');
+    return value;
+  }
+
+  #validBulkLength(value: number): number | undefined {
+    if (Number.isNaN(value) || value < 0 || value > this.maxBulkBytes)
+      return this.#fail('invalid bulk length', 'invalid bulk length');
+    if (this.authRequired && value > unauthenticatedBulkBytes)
+      return this.#fail('unauthenticated bulk length', 'unauth bulk length');
     return value;
   }
 

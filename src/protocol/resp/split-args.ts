@@ -55,8 +55,7 @@ function quoted(line: string, start: number, quote: string): { text: string; nex
  * A NUL character ends the line.
  */
 export function splitArgs(line: string): string[] | undefined {
-  const nul = line.indexOf('\0');
-  const text = nul < 0 ? line : line.slice(0, nul);
+  const [text = ''] = line.split('\0', 1);
   const args: string[] = [];
   let at = 0;
   for (;;) {

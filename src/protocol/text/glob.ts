@@ -15,6 +15,7 @@ const DASH = 45;
 /** Redis matches nothing beyond this number of stars, because it calls itself for each. */
 const MAX_STARS = 1000;
 
+// biome-ignore lint/complexity/noExcessiveCognitiveComplexity: runs for every key of KEYS and SCAN
 export function globMatches(pattern: string, text: string, ignoreCase = false): boolean {
   // Redis's loop exits on an empty text before it skips stars.
   if (text.length === 0) return pattern.length === 0;

@@ -57,11 +57,7 @@ export class Interceptor implements SimulatedFaults {
     const execute = dispatcher.execute.bind(dispatcher);
     dispatcher.execute = (session, argv) => {
       if (argv[2] === ownClientName) this.awaitsOwnRequest = false;
-      const isOwn =
-        session.name === ownClientName ||
-        argv[2] === ownClientName ||
-        (this.awaitsOwnRequest && argv[0] === 'AUTH');
-      const isClient = session.kind === 'normal' && !isOwn && !this.#isNode(portOf(session.address));
+      const isClient = this.#isClient(session, argv);
       session.simulated = isClient ? this : undefined;
       if (!isClient) return execute(session, argv);
       if (this.#holds > 0) {
@@ -79,6 +75,14 @@ export class Interceptor implements SimulatedFaults {
       this.#report({ name, args, error: isError ? reply.slice(1, -2) : undefined });
       return reply;
     };
+  }
+
+  #isClient(session: Session, argv: readonly string[]): boolean {
+    const isOwn =
+      session.name === ownClientName ||
+      argv[2] === ownClientName ||
+      (this.awaitsOwnRequest && argv[0] === 'AUTH');
+    return session.kind === 'normal' && !isOwn && !this.#isNode(portOf(session.address));
   }
 
   /** Uses up one failure of a command. A name without a subcommand stands for all of them. */

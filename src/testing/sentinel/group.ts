@@ -186,6 +186,10 @@ export class SentinelGroup extends TestGroup {
         if (replica.infoMs === 0 && this.#running.some(({ port }) => port === replica.address.port))
           return `${address} has not asked the replica on port ${replica.address.port} yet`;
     }
+    return this.#whyNotReplicated(master);
+  }
+
+  #whyNotReplicated(master: WatchedServer): string | undefined {
     for (const replica of this.#running) {
       if (replica === master || replica.isPaused) continue;
       const { replication } = replica.parts;

@@ -48,7 +48,7 @@ export async function verifyFile(
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined,
 ): Promise<Verified> {
-  const modifiedMs = await modifiedAt(file);
+  const modifiedMs = Math.trunc((await statOf(file)).mtimeMs);
   const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
       const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
@@ -61,32 +61,9 @@ export async function verifyFile(
       `its ${expected.bytes === bytes ? 'SHA-256' : 'size'} differs from ${MANIFEST_FILE}, so it was changed or damaged`,
     );
   }
-  let [keys, otherKeys, strayKeys] = [0, 0, 0];
-  const own = slots && SlotSet.fromRanges(slots);
-  const bySlot = { own: new SlotSet(), stray: new Map<number, number>() };
-  const functions: string[] = [];
   const scanner = scannerOf({ checksum: !endsWithChecksum });
-  for await (const items of readItems(file, (done) => onBytes((bytes + done) / 2), scanner)) {
-    for (const item of items) {
-      if (item.kind === 'function') {
-        functions.push(item.code);
-        continue;
-      }
-      if (own !== undefined) {
-        const slot = keySlot(item.key.key);
-        if (!own.has(slot)) {
-          strayKeys++;
-          bySlot.stray.set(slot, (bySlot.stray.get(slot) ?? 0) + 1);
-          continue;
-        }
-        bySlot.own.add(slot);
-      }
-      if (item.key.db === 0) keys++;
-      else otherKeys++;
-      const checking = check(item.key);
-      if (checking !== undefined) await checking;
-    }
-  }
+  const chunks = readItems(file, (done) => onBytes((bytes + done) / 2), scanner);
+  const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check);
   const warnings = warning === undefined ? [] : [warning];
   if (scanner.rest !== undefined)
     warnings.push(
@@ -96,23 +73,13 @@ export async function verifyFile(
     warnings.push(
       `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
     );
-  if (strayKeys > 0)
+  if (contents.strayKeys > 0)
     warnings.push(
-      `Left out: ${counted(strayKeys, 'key')} in ${basename(file)} of slots that its master did not own. Clients did not see them, unless slots moved during the backup. To use them, copy the file alone into another folder.`,
+      `Left out: ${counted(contents.strayKeys, 'key')} in ${basename(file)} of slots that its master did not own. Clients did not see them, unless slots moved during the backup. To use them, copy the file alone into another folder.`,
     );
   const seconds = Number(scanner.aux.get('ctime'));
   return {
-    found: {
-      file,
-      bytes,
-      sha256,
-      modifiedMs,
-      keys,
-      otherKeys,
-      strayKeys,
-      functions,
-      ...(slots && { slots }),
-    },
+    found: { file, bytes, sha256, modifiedMs, ...contents, ...(slots && { slots }) },
     origin: {
       savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
       replicationId: scanner.aux.get('repl-id'),
@@ -122,9 +89,38 @@ export async function verifyFile(
   };
 }
 
-function isKeyOf(slots: VerifiedFile['slots']): (key: RdbKey) => boolean {
-  const own = slots && SlotSet.fromRanges(slots);
-  return ({ key }) => own === undefined || own.has(keySlot(key));
+type Contents = Pick<FoundFile, 'keys' | 'otherKeys' | 'strayKeys' | 'functions'> & Pick<Verified, 'bySlot'>;
+
+async function contentsOf(
+  chunks: AsyncIterable<readonly RdbItem[]>,
+  own: SlotSet | undefined,
+  check: (key: RdbKey) => Promise<void> | undefined,
+): Promise<Contents> {
+  let [keys, otherKeys, strayKeys] = [0, 0, 0];
+  const bySlot = { own: new SlotSet(), stray: new Map<number, number>() };
+  const functions: string[] = [];
+  const add = (key: RdbKey): Promise<void> | undefined => {
+    if (own !== undefined) {
+      const slot = keySlot(key.key);
+      if (!own.has(slot)) {
+        strayKeys++;
+        bySlot.stray.set(slot, (bySlot.stray.get(slot) ?? 0) + 1);
+        return undefined;
+      }
+      bySlot.own.add(slot);
+    }
+    if (key.db === 0) keys++;
+    else otherKeys++;
+    return check(key);
+  };
+  for await (const items of chunks) {
+    for (const item of items) {
+      if (item.kind === 'function') functions.push(item.code);
+      const checking = item.kind === 'key' ? add(item.key) : undefined;
+      if (checking !== undefined) await checking;
+    }
+  }
+  return { keys, otherKeys, strayKeys, functions, bySlot };
 }
 
 /** Reads the keys of a verified file's slots, one chunk at a time, and counts the others. Throws a TribError. */
@@ -132,12 +128,12 @@ export async function* readKeysOf({
   file,
   slots,
 }: Pick<VerifiedFile, 'file' | 'slots'>): AsyncGenerator<{ keys: RdbKey[]; strayKeys: number }, void> {
-  const isOwn = isKeyOf(slots);
+  const own = slots && SlotSet.fromRanges(slots);
   for await (const items of readItems(file)) {
     const chunk = { keys: [] as RdbKey[], strayKeys: 0 };
     for (const item of items) {
       if (item.kind !== 'key') continue;
-      if (isOwn(item.key)) chunk.keys.push(item.key);
+      if (own === undefined || own.has(keySlot(item.key.key))) chunk.keys.push(item.key);
       else chunk.strayKeys++;
     }
     yield chunk;
@@ -245,10 +241,6 @@ async function bytesBeforeMark(file: string): Promise<number> {
   } finally {
     await handle.close();
   }
-}
-
-async function modifiedAt(file: string): Promise<number> {
-  return Math.trunc((await statOf(file)).mtimeMs);
 }
 
 async function statOf(file: string): Promise<{ size: number; mtimeMs: number }> {

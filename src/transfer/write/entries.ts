@@ -92,14 +92,18 @@ export function encodeEntries(
     at = writeLength(ARRAY, object === undefined ? 2 : (replace ? 5 : 4) + options.length, into, at);
     at = writeWord(key, into, writeWord(commandOf(entry), into, at));
     if (object === undefined) continue;
-    const ttl =
-      expireAtMs === -1 ? '0' : String(takesOptions ? expireAtMs : Math.max(1, expireAtMs - nowMs()));
+    const ttl = ttlOf(expireAtMs, takesOptions, nowMs);
     at = writeLength(BULK, payloadBytes(object), into, writeWord(ttl, into, at));
     at = endLine(into, writePayload(object, into, at));
     for (const word of options) at = writeWord(word, into, at);
     if (replace) at = writeWord('REPLACE', into, at);
   }
   return { name: 'RESTORE', length: entries.length * (asking ? 2 : 1), bytes: into.subarray(0, at) };
+}
+
+function ttlOf(expireAtMs: number, isAbsolute: boolean, nowMs: () => number): string {
+  if (expireAtMs === -1) return '0';
+  return String(isAbsolute ? expireAtMs : Math.max(1, expireAtMs - nowMs()));
 }
 
 /** Arguments of RESTORE for the expiry and the usage of a key. */
