@@ -4,6 +4,7 @@
 
 import { slotsInDoubt } from '../cluster/slot-facts.ts';
 import { slotOwners, type Topology } from '../cluster/topology.ts';
+import { getOrAdd } from '../core/collections.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { countMovedSlots, slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf, stepsOf } from '../plan/steps/kinds.ts';
@@ -65,10 +66,7 @@ export function unmovedSlots(plan: Plan, topology: Topology): string[] {
   for (let first = 0, end = 0; first < owners.length; first = end) {
     const owner = owners[first];
     while (end < owners.length && owners[end] === owner) end++;
-    if (owner === undefined) continue;
-    const ranges = slotsOf.get(owner.id) ?? [];
-    ranges.push({ first, last: end - 1 });
-    slotsOf.set(owner.id, ranges);
+    if (owner !== undefined) getOrAdd(slotsOf, owner.id, () => []).push({ first, last: end - 1 });
   }
   return [...slotsOf.values()].map((ranges) => formatRanges(ranges, ',')).sort();
 }

@@ -1,7 +1,9 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
+
 import { connect, type Socket } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { messageOf, type TribError } from '../core/errors.ts';
+import { codeOf } from '../core/file-errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost } from './command.ts';
 import { openTunnel, type SocksProxy } from './proxy.ts';
@@ -78,7 +80,7 @@ function unreachable(
 
 /** Whether no process listens at the address. */
 export function isRefused({ cause }: TribError): boolean {
-  return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED';
+  return codeOf(cause) === 'ECONNREFUSED';
 }
 
 /** The connection or its TLS handshake timed out. `connecting`: there is no TCP connection yet. */
@@ -91,8 +93,7 @@ function connectTimeout(address: Address, timeoutMs: number, connecting: boolean
 function reasonOf(error: Error): string {
   // A name with several addresses fails with one error per address.
   const [first] = error instanceof AggregateError ? error.errors : [error];
-  const code = first instanceof Error && 'code' in first ? String(first.code) : '';
-  switch (code) {
+  switch (codeOf(first)) {
     case 'ECONNREFUSED':
       return 'connection refused';
     case 'ENOTFOUND':

@@ -136,10 +136,6 @@ export class NodeClient {
     return this.#options.tls !== undefined;
   }
 
-  get isProxied(): boolean {
-    return this.#options.proxy !== undefined;
-  }
-
   /** Records the run ID in the last reply, so that the connection needs no further proof. */
   noteRunId(runId: string | undefined): void {
     if (this.#connection !== undefined) this.#connection.runId ??= runId;
@@ -183,8 +179,7 @@ export class NodeClient {
 
   /** Sends one command that must succeed. Throws a TribError for the operator, also for an error reply. */
   async demand(command: Command, options: RequestOptions = {}): Promise<Exclude<Reply, ReplyError>> {
-    const [reply = null] = await this.pipeline([command], options);
-    if (reply instanceof ReplyError) throw refusal(this.address, command, reply);
+    const [reply = null] = await this.demandAll([command], options);
     return reply;
   }
 

@@ -2,7 +2,9 @@
  * Provides one client per node for the duration of an operation, and closes them together. Each of their connections
  * proves that it leads to that node.
  */
+
 import type { Clock } from '../core/clock.ts';
+import { getOrAdd } from '../core/collections.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { Directory } from './directory.ts';
 import { Capacity, type ClientOptions, Link, NodeClient } from './node-client.ts';
@@ -78,7 +80,10 @@ export class ClientPool {
     let client = this.#clients.get(name);
     if (client === undefined) {
       const isFirst = this.#main === this && purpose === '';
-      const { link, capacity } = this.#placeOf(address);
+      const { link, capacity } = getOrAdd(this.#places, formatAddress(address), () => ({
+        link: new Link(),
+        capacity: new Capacity(),
+      }));
       client = new NodeClient(address, this.options, this.clock, {
         proof: peer && new Proof(peer, this.directory),
         link: purpose === '' ? link : undefined,
@@ -88,12 +93,5 @@ export class ClientPool {
       this.#clients.set(name, client);
     }
     return client;
-  }
-
-  #placeOf(address: Address): { readonly link: Link; readonly capacity: Capacity } {
-    const name = formatAddress(address);
-    const place = this.#places.get(name) ?? { link: new Link(), capacity: new Capacity() };
-    this.#places.set(name, place);
-    return place;
   }
 }

@@ -8,6 +8,7 @@ import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { messageOf, TribError } from '../core/errors.ts';
+import { codeOf } from '../core/file-errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 
 /** The contents of the PEM files, and the options of a TLS connection. */
@@ -157,10 +158,6 @@ export const plainPortHint = 'Is the port one for TLS? Without --tls, trib conne
 
 function tlsError(message: string, hint?: string): TribError {
   return new TribError('auth', message, hint === undefined ? {} : { hint });
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
 /** Returns OpenSSL's reason, without the location in its source code. */

@@ -1,7 +1,9 @@
 /** Makes the finding for one cause of an outage, and describes the copies in it. Pure. */
+
 import { counted } from '../core/counted.ts';
 import { keysOf } from './copies.ts';
 import type { CopyReport, Finding, FindingKind } from './finding.ts';
+import { finding } from './finding.ts';
 import type { Remedy } from './remedy.ts';
 import { type ClusterNode, nameOfNode } from './topology.ts';
 
@@ -11,7 +13,7 @@ export function cause(
   nodes: readonly ClusterNode[],
   remedies: readonly Remedy[],
 ): Finding {
-  return { kind, severity: 'error', message, nodes: nodes.map(({ id }) => id), slots: [], remedies };
+  return { ...finding(kind, 'error', message, nodes), remedies };
 }
 export function reportCopy(node: ClusterNode): CopyReport {
   const { id = null, offset = null } = node.view?.replication ?? {};

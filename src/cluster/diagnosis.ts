@@ -1,5 +1,5 @@
 /** Puts causes before their symptoms, and gives each finding its remedies. Pure. */
-import type { Severity } from '../core/severity.ts';
+import { severities } from '../core/severity.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { findCauses } from './causes.ts';
 import type { Finding, FindingKind } from './finding.ts';
@@ -9,7 +9,6 @@ import { remediesFor } from './remedies.ts';
 import { describeRemedies } from './remedy.ts';
 import { nodeById, type Topology } from './topology.ts';
 
-const severities: readonly Severity[] = ['error', 'warning', 'note'];
 const splits: readonly FindingKind[] = ['partition', 'split-brain', 'two-clusters'];
 const outages: readonly FindingKind[] = ['master-unavailable', 'master-lost-data', 'stranded-keys'];
 

@@ -1,14 +1,17 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
+
+import { getOrAdd, groupBy } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
 import type { Finding } from './finding.ts';
+import { finding } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,
   mastersOf,
   type NodeView,
   nameOfId,
-  nameOfNode,
+  namesOf,
   ownersSeenBy,
   type Topology,
   viewsOf,
@@ -22,20 +25,12 @@ export function findDisagreements(topology: Topology): Finding[] {
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     const opinions = owners.map((seen) => seen[slot]);
     if (opinions.every((opinion) => opinion === opinions[0])) continue;
-    const key = opinions.join();
-    const group = groups.get(key) ?? { opinions, slots: [] };
-    group.slots.push(slot);
-    groups.set(key, group);
+    getOrAdd(groups, opinions.join(), () => ({ opinions, slots: [] })).slots.push(slot);
   }
   return [...groups.values()].map(({ opinions, slots }) => {
     const ranges = rangesOf(slots);
-    return {
-      kind: 'disagreement',
-      severity: 'error',
-      message: `Nodes disagree about slots ${formatRanges(ranges, ',')}: ${describeViews(topology, views, opinions)}.`,
-      nodes: views.map(({ id }) => id),
-      slots: ranges,
-    };
+    const message = `Nodes disagree about slots ${formatRanges(ranges, ',')}: ${describeViews(topology, views, opinions)}.`;
+    return finding('disagreement', 'error', message, views, ranges);
   });
 }
 
@@ -69,16 +64,11 @@ function describeViews(
   views: readonly NodeView[],
   opinions: readonly (string | undefined)[],
 ): string {
-  const byOwner = new Map<string | undefined, string[]>();
-  for (const [index, view] of views.entries()) {
-    const reporters = byOwner.get(opinions[index]) ?? [];
-    reporters.push(nameOfNode(view));
-    byOwner.set(opinions[index], reporters);
-  }
+  const byOwner = groupBy(views.entries(), ([index]) => opinions[index]);
   return [...byOwner]
     .map(([owner, reporters]) => {
       const name = owner === undefined ? 'unassigned' : `of ${nameOfId(topology, owner)}`;
-      return `${name} according to ${reporters.join(', ')}`;
+      return `${name} according to ${namesOf(reporters.map(([, view]) => view))}`;
     })
     .join('; ');
 }

@@ -3,8 +3,10 @@
  * compared, never known. Pure.
  */
 
+import { groupBy } from '../core/collections.ts';
 import { compareUsers, nameUsers } from './acl-users.ts';
 import type { Finding } from './finding.ts';
+import { finding } from './finding.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';
@@ -137,24 +139,12 @@ function mixedVersions(nodes: readonly ClusterNode[]): Finding[] {
 function grouped(
   nodes: readonly ClusterNode[],
   value: (node: ClusterNode) => string | undefined,
-): Map<string, ClusterNode[]> {
-  const groups = new Map<string, ClusterNode[]>();
-  for (const node of nodes) {
-    const its = value(node);
-    if (its === undefined) continue;
-    const group = groups.get(its);
-    if (group === undefined) groups.set(its, [node]);
-    else group.push(node);
-  }
+): Map<string | undefined, ClusterNode[]> {
+  const groups = groupBy(nodes, value);
+  groups.delete(undefined);
   return groups;
 }
 
 function drift(message: string, nodes: readonly ClusterNode[]): Finding {
-  return {
-    kind: 'configuration-drift',
-    severity: 'warning',
-    message,
-    nodes: nodes.map(({ id }) => id),
-    slots: [],
-  };
+  return finding('configuration-drift', 'warning', message, nodes);
 }

@@ -2,8 +2,10 @@
  * Finds masters none of whose replicas would start an election. Pure.
  * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
  */
+
 import { hasSynced } from './copies.ts';
 import type { Finding } from './finding.ts';
+import { finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';
@@ -21,17 +23,10 @@ export function findIneligibleReplicas(topology: Topology): Finding[] {
     const reasons = replicas.map(whyIneligible);
     if (replicas.length === 0 || reasons.includes(undefined)) return [];
     const list = replicas.map((replica, index) => `${nameOfNode(replica)} ${reasons[index]}`).join('; ');
-    return [
-      {
-        kind: 'no-automatic-failover',
-        severity: 'warning',
-        message: `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`,
-        nodes: [master, ...replicas].map(({ id }) => id),
-        slots: [],
-        // A replica that is allowed to replace a failed master does so at once, whatever its data.
-        remedies: isUp(master) ? [remedyFor(topology, replicas)] : [],
-      },
-    ];
+    const message = `No replica replaces master ${nameOfNode(master)} automatically: ${list}.`;
+    // A replica that is allowed to replace a failed master does so at once, whatever its data.
+    const remedies = isUp(master) ? [remedyFor(topology, replicas)] : [];
+    return [{ ...finding('no-automatic-failover', 'warning', message, [master, ...replicas]), remedies }];
   });
 }
 

@@ -3,7 +3,6 @@
 import type { Severity } from '../core/severity.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import type { Remedy } from './remedy.ts';
-import type { ClusterNode } from './topology.ts';
 
 export type FindingKind =
   | 'master-unavailable'
@@ -73,7 +72,7 @@ export function finding(
   kind: FindingKind,
   severity: Severity,
   message: string,
-  nodes: readonly ClusterNode[],
+  nodes: readonly { readonly id: string }[],
   slots: readonly SlotRange[] = [],
 ): Finding {
   return { kind, severity, message, nodes: nodes.map(({ id }) => id), slots };

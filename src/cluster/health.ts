@@ -5,8 +5,9 @@
  * for information.
  */
 
-import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
-import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
+import { getOrAdd, groupBy } from '../core/collections.ts';
+import type { Severity } from '../core/severity.ts';
+import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { diagnose } from './diagnosis.ts';
 import { findDisagreements } from './disagreement.ts';
 import { findDrift } from './drift.ts';
@@ -73,7 +74,7 @@ export function findProblems(given: Topology): Finding[] {
   ]);
 }
 
-export function hasErrors(findings: readonly Finding[]): boolean {
+export function hasErrors(findings: readonly { readonly severity: Severity }[]): boolean {
   return findings.some(({ severity }) => severity === 'error');
 }
 
@@ -121,19 +122,14 @@ function failingNodes(topology: Topology): Finding[] {
 }
 
 function openSlots(topology: Topology): Finding[] {
-  return mastersOf(topology).flatMap((node) => {
-    const found: Finding[] = [];
-    for (const [state, open] of [
-      ['migrating', node.migrating],
-      ['importing', node.importing],
-    ] as const) {
-      if (open.length === 0) continue;
-      const slots = rangesOf(open.map(({ slot }) => slot).sort((a, b) => a - b));
+  return mastersOf(topology).flatMap((node) =>
+    (['migrating', 'importing'] as const).flatMap((state) => {
+      if (node[state].length === 0) return [];
+      const slots = new SlotSet(node[state].map(({ slot }) => slot)).ranges();
       const message = `Node ${nameOfNode(node)} has slots in ${state} state ${formatRanges(slots, ',')}.`;
-      found.push(finding('open-slots', 'error', message, [node], slots));
-    }
-    return found;
-  });
+      return [finding('open-slots', 'error', message, [node], slots)];
+    }),
+  );
 }
 
 function openOnReplicas(topology: Topology): Finding[] {
@@ -148,29 +144,17 @@ function openOnReplicas(topology: Topology): Finding[] {
 function uncoveredSlots(topology: Topology): Finding[] {
   const owners = slotOwners(topology);
   if (!owners.includes(undefined) && topology.nodes.every(({ silence }) => silence === undefined)) return [];
-  const unassigned: number[] = [];
-  const byUnreachable = new Map<ClusterNode, number[]>();
-  for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    const owner = owners[slot];
-    if (owner === undefined) unassigned.push(slot);
-    else if (owner.silence !== undefined) {
-      const its = byUnreachable.get(owner);
-      if (its === undefined) byUnreachable.set(owner, [slot]);
-      else its.push(slot);
-    }
-  }
-  const found: Finding[] = [];
-  if (unassigned.length > 0) {
-    const slots = rangesOf(unassigned);
-    const message = `${unassigned.length} slots have no master: ${formatRanges(slots, ',')}.`;
-    found.push(finding('uncovered-slots', 'error', message, [], slots));
-  }
-  for (const [node, its] of byUnreachable) {
+  const byOwner = groupBy(owners.keys(), (slot) => owners[slot]);
+  const unreachable = [...byOwner.keys()].filter((owner) => owner?.silence !== undefined);
+  return [undefined, ...unreachable].flatMap((owner) => {
+    const its = byOwner.get(owner);
+    if (its === undefined) return [];
     const slots = rangesOf(its);
-    const message = `${its.length} slots belong to the unreachable master ${nameOfNode(node)}: ${formatRanges(slots, ',')}.`;
-    found.push(finding('uncovered-slots', 'error', message, [node], slots));
-  }
-  return found;
+    const state =
+      owner === undefined ? 'have no master' : `belong to the unreachable master ${nameOfNode(owner)}`;
+    const message = `${its.length} slots ${state}: ${formatRanges(slots, ',')}.`;
+    return [finding('uncovered-slots', 'error', message, owner === undefined ? [] : [owner], slots)];
+  });
 }
 
 /** Slots that several masters claim. */
@@ -180,25 +164,13 @@ function multipleOwners(topology: Topology): Finding[] {
     .sort((a, b) => a.first - b.first);
   if (claimed.every(({ first }, index) => first > (claimed[index - 1]?.last ?? -1))) return [];
   const claims = new Map<number, ClusterNode[]>();
-  for (const node of mastersOf(topology)) {
-    for (const { first, last } of node.slots) {
-      for (let slot = first; slot <= last; slot++) {
-        const claimants = claims.get(slot);
-        if (claimants === undefined) claims.set(slot, [node]);
-        else claimants.push(node);
-      }
-    }
-  }
-  const bySet = new Map<string, { nodes: ClusterNode[]; slots: number[] }>();
-  for (const [slot, nodes] of claims) {
-    if (nodes.length < 2) continue;
-    const key = nodes.map(({ id }) => id).join();
-    const group = bySet.get(key) ?? { nodes, slots: [] };
-    group.slots.push(slot);
-    bySet.set(key, group);
-  }
-  return [...bySet.values()].map(({ nodes, slots }) => {
-    const ranges = rangesOf(slots.sort((a, b) => a - b));
+  for (const node of mastersOf(topology))
+    for (const slot of SlotSet.fromRanges(node.slots)) getOrAdd(claims, slot, () => []).push(node);
+  const contested = [...claims].filter(([, nodes]) => nodes.length > 1);
+  const byRivals = groupBy(contested, ([, nodes]) => nodes.map(({ id }) => id).join());
+  return [...byRivals.values()].map((its) => {
+    const [, nodes] = its[0];
+    const ranges = new SlotSet(its.map(([slot]) => slot)).ranges();
     const names = nodes.map(nameOfNode).join(' and ');
     const message = `Slots ${formatRanges(ranges, ',')} are claimed by ${names}.`;
     return finding('multiple-owners', 'error', message, nodes, ranges);
@@ -215,8 +187,7 @@ function unknownNodes(topology: Topology): Finding[] {
       return line === undefined || !isSettled(line);
     };
     if (!distinct.some(isStranger)) return [];
-    const strangers = views.filter(isStranger);
-    const names = namesOf(strangers);
+    const names = namesOf(views.filter(isStranger));
     return [finding('unknown-node', 'error', `Node ${nameOfNode(node)} is not known to ${names}.`, [node])];
   });
 }
@@ -245,19 +216,14 @@ function brokenLinks(topology: Topology): Finding[] {
       return line?.linkState === 'disconnected' && isSettled(line);
     };
     if (!distinct.some(isCut)) return [];
-    const cut = views.filter(isCut);
-    const names = namesOf(cut);
+    const names = namesOf(views.filter(isCut));
     const message = `The bus port ${node.busPort} of ${nameOfNode(node)} is not connected to ${names}.`;
     return [finding('broken-link', 'warning', message, [node])];
   });
 }
 
 function epochCollisions(topology: Topology): Finding[] {
-  const byEpoch = new Map<number, ClusterNode[]>();
-  for (const node of mastersOf(topology)) {
-    if (node.slotCount === 0) continue;
-    byEpoch.set(node.configEpoch, [...(byEpoch.get(node.configEpoch) ?? []), node]);
-  }
+  const byEpoch = groupBy(slotHolders(topology), ({ configEpoch }) => configEpoch);
   return [...byEpoch].flatMap(([epoch, nodes]) => {
     if (nodes.length < 2) return [];
     const names = nodes.map(nameOfNode).join(' and ');

@@ -3,8 +3,11 @@
  * layout leaves open: which nodes become masters, and which master each replica gets: on another host and in another
  * zone if possible, and its present master if nothing speaks against it. Pure.
  */
+
+import { minBy } from '../core/collections.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 
 export interface LayoutNode {
   readonly address: Address;
@@ -56,7 +59,7 @@ export function layOut(layout: Layout, presentOf: PresentOf): LaidOut {
 }
 
 export function isAt({ address }: LayoutNode, other: Address | undefined): boolean {
-  return other !== undefined && address.host === other.host && address.port === other.port;
+  return other !== undefined && sameAddress(address, other);
 }
 
 /** Masters may lack replicas if too many replicas are bound to others. Throws a TribError ("usage"). */
@@ -70,7 +73,7 @@ function refuseTooFewFor(
     if (count >= wanted) continue;
     throw new TribError(
       'usage',
-      `${formatAddress(master.address)} would have ${count} replica${count === 1 ? '' : 's'}, but each master needs ${wanted}.`,
+      `${formatAddress(master.address)} would have ${counted(count, 'replica')}, but each master needs ${wanted}.`,
     );
   }
 }
@@ -91,7 +94,7 @@ export function countMasters(layout: Layout): number {
   const most = fixed + nodes.filter((node) => isFree(layout, node)).length;
   const count =
     masters ?? (replicas === undefined ? most : Math.max(fixed, Math.floor(nodes.length / (replicas + 1))));
-  const wanted = `${count} master${count === 1 ? '' : 's'}`;
+  const wanted = counted(count, 'master');
   if (count < 1) throw new TribError('usage', 'All nodes are replicas; at least one must be a master.');
   if (count < fixed)
     throw new TribError('usage', `${wanted} requested, but ${fixed} nodes are declared masters.`);
@@ -101,7 +104,7 @@ export function countMasters(layout: Layout): number {
   if (nodes.length < needed) {
     throw new TribError(
       'usage',
-      `${wanted} with ${replicas} replica${replicas === 1 ? '' : 's'} each need ${needed} nodes, got ${nodes.length}.`,
+      `${wanted} with ${counted(replicas ?? 0, 'replica')} each need ${needed} nodes, got ${nodes.length}.`,
     );
   }
   return count;
@@ -116,7 +119,7 @@ function chooseMasters(
 ): LayoutNode[] {
   const chosen: LayoutNode[] = [];
   while (chosen.length < count) {
-    const best = cheapest(
+    const best = minBy(
       free.filter((node) => !chosen.includes(node)),
       (node) => {
         const present = presentOf(node);
@@ -165,18 +168,12 @@ function placeReplicas(
   const most = Math.ceil(given.length / masters.length);
   const countOf = (master: LayoutNode): number => given.filter((place) => place.master === master).length;
   const cost = (node: LayoutNode, master: LayoutNode): number => {
-    const siblings = given.filter((place) => place.master === master && place.node !== node);
+    const siblings = given
+      .filter((place) => place.master === master && place.node !== node)
+      .map((place) => place.node);
     const away = presentOf(node)?.master === master ? 0 : 1;
     const together = (sharesZone(node, master) ? 1e6 : 0) + (sharesHost(node, master) ? 1e5 : 0);
-    return (
-      together +
-      2 *
-        crowding(
-          node,
-          siblings.map((place) => place.node),
-        ) +
-      away
-    );
+    return together + 2 * crowding(node, siblings) + away;
   };
   for (const place of open) {
     const present = presentOf(place.node)?.master;
@@ -186,7 +183,7 @@ function placeReplicas(
     if (place.master !== undefined) continue;
     const fewest = Math.min(...masters.map(countOf));
     const able = masters.filter((master) => countOf(master) === fewest);
-    place.master = cheapest(able, (master) => cost(place.node, master));
+    place.master = minBy(able, (master) => cost(place.node, master));
   }
   level(masters, open, countOf, cost);
   exchange(open, cost);
@@ -203,12 +200,12 @@ function level(
   cost: Cost,
 ): void {
   for (;;) {
-    const poorest = cheapest(masters, countOf);
+    const poorest = minBy(masters, countOf);
     const movable = open.filter(
       ({ master }) => master !== undefined && poorest !== undefined && countOf(master) > countOf(poorest) + 1,
     );
     if (poorest === undefined || movable.length === 0) return;
-    const best = cheapest(
+    const best = minBy(
       movable,
       (place) => cost(place.node, poorest) - 1e9 * countOf(place.master ?? poorest),
     );
@@ -231,16 +228,6 @@ function exchange(open: readonly Place[], cost: Cost): void {
       }
     }
   }
-}
-
-/** The first item of the lowest cost. */
-function cheapest<T>(items: readonly T[], costOf: (item: T) => number): T | undefined {
-  let best: { readonly item: T; readonly cost: number } | undefined;
-  for (const item of items) {
-    const cost = costOf(item);
-    if (best === undefined || cost < best.cost) best = { item, cost };
-  }
-  return best?.item;
 }
 
 /** Warns about replicas in the zone or on the host of their master: a sentence each. */

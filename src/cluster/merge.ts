@@ -1,4 +1,5 @@
 /** Merges the views of all nodes into one topology. Pure: the survey collects the views. */
+import { getOrAdd } from '../core/collections.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
@@ -99,7 +100,7 @@ function clusterNode(
 ): ClusterNode {
   const address = view?.address ?? { host: line.ip === '' ? line.hostname : line.ip, port: line.port };
   // A node may not know its own address yet; nodes that met it do.
-  const ip = line.ip !== '' ? line.ip : (addressSeenByOthers(line.id, views) ?? '');
+  const ip = line.ip !== '' ? line.ip : addressSeenByOthers(line.id, views);
   const silence = view === undefined ? silenceAt.get(formatAddress(address)) : undefined;
   const refusal = view?.loadedPercent === undefined ? silence?.refusal : 'loading';
   return {
@@ -123,12 +124,8 @@ function clusterNode(
   };
 }
 
-function addressSeenByOthers(id: string, views: readonly NodeView[]): string | undefined {
-  for (const view of views) {
-    const ip = lineIn(view, id)?.ip;
-    if (ip !== undefined && ip !== '') return ip;
-  }
-  return undefined;
+function addressSeenByOthers(id: string, views: readonly NodeView[]): string {
+  return views.map((view) => lineIn(view, id)?.ip).find(Boolean) ?? '';
 }
 
 /** Nodes that flag each node as failing, by ID. */
@@ -137,10 +134,7 @@ function suspicions(views: readonly NodeView[]): Map<string, string[]> {
   if (!distinctViews(views).some(({ lines }) => lines.some(isFailing))) return suspectedBy;
   for (const view of views) {
     for (const line of view.lines) {
-      if (line.id === view.id || !isFailing(line)) continue;
-      const others = suspectedBy.get(line.id) ?? [];
-      others.push(view.id);
-      suspectedBy.set(line.id, others);
+      if (line.id !== view.id && isFailing(line)) getOrAdd(suspectedBy, line.id, () => []).push(view.id);
     }
   }
   return suspectedBy;

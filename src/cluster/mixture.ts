@@ -1,4 +1,5 @@
 /** Finds servers whose cluster buses are incompatible. Pure. */
+import { groupBy } from '../core/collections.ts';
 import { whyNotTogether } from '../protocol/text/bus-versions.ts';
 import { type ServerVersion, versionFrom } from '../protocol/text/server-replies.ts';
 import type { ClusterNode } from './topology.ts';
@@ -12,22 +13,16 @@ export interface Mixture {
 
 /** Undefined if all servers are compatible. Ignores nodes that do not answer. */
 export function badMixtureOf(nodes: readonly ClusterNode[]): Mixture | undefined {
-  const byServer = new Map<string, { version: ServerVersion; nodes: ClusterNode[] }>();
-  for (const node of nodes) {
-    if (node.view === undefined) continue;
-    const version = versionFrom(node.view);
-    const name = nameOf(version);
-    const group = byServer.get(name) ?? { version, nodes: [] };
-    group.nodes.push(node);
-    byServer.set(name, group);
-  }
-  const groups = [...byServer];
+  const known = nodes.flatMap((node) =>
+    node.view === undefined ? [] : [{ node, ...versionFrom(node.view) }],
+  );
+  const groups = [...groupBy(known, nameOf)];
   for (const [index, [name, group]] of groups.entries()) {
     for (const [otherName, other] of groups.slice(index + 1)) {
-      const why = whyNotTogether(group.version, other.version);
+      const why = whyNotTogether(group[0], other[0]);
       if (why === undefined) continue;
       return {
-        nodes: [group.nodes, other.nodes],
+        nodes: [group.map(({ node }) => node), other.map(({ node }) => node)],
         effect: `${name} and ${otherName} cannot be in one cluster: ${why}`,
       };
     }

@@ -1,4 +1,5 @@
 /** Groups open slots by source and target master. Pure. */
+import { getOrAdd } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type ClusterNode, nodeById, type Topology } from './topology.ts';
 
@@ -34,11 +35,9 @@ export function openSlotsIn(topology: Topology): OpenSlots[] {
   const groups = new Map<string, OpenSlots & { readonly slots: number[] }>();
   for (const [key, at] of ends) {
     const [slot = '', sourceId = '', targetId = ''] = key.split(' ');
-    const which = at.size === 2 ? 'both' : at.has('source') ? 'source' : 'target';
+    const which: OpenSlots['ends'] = at.size === 2 ? 'both' : at.has('source') ? 'source' : 'target';
     const name = `${sourceId} ${targetId} ${which}`;
-    const group = groups.get(name) ?? { sourceId, targetId, slots: [], ends: which };
-    group.slots.push(Number(slot));
-    groups.set(name, group);
+    getOrAdd(groups, name, () => ({ sourceId, targetId, slots: [], ends: which })).slots.push(Number(slot));
   }
   const place = (id: string): number => nodeById(topology, id)?.address.port ?? 0;
   return [...groups.values()]

@@ -5,6 +5,7 @@
  * single-precision cursor, replicas on another host than their master if possible, then random swaps that improve the
  * result. Source: redis-cli.c clusterManagerCommandCreate, clusterManagerOptimizeAntiAffinity.
  */
+import { groupBy } from '../core/collections.ts';
 import type { Random } from '../core/random.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
@@ -60,10 +61,7 @@ export function placeNodes<Node extends Placeable>(
 
 /** Takes one node of each host in turn, in the given order. */
 function interleaveByHost<Node extends Placeable>(nodes: readonly Node[]): Node[] {
-  const byHost = new Map<string, Node[]>();
-  for (const node of nodes) {
-    byHost.set(node.address.host, [...(byHost.get(node.address.host) ?? []), node]);
-  }
+  const byHost = groupBy(nodes, ({ address }) => address.host);
   const interleaved: Node[] = [];
   for (let turn = 0; interleaved.length < nodes.length; turn++) {
     for (const ofHost of byHost.values()) {

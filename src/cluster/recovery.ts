@@ -153,9 +153,7 @@ function unservedShards(topology: Topology): Outage[] {
     ]);
     return [{ slots, master, copies, decision: decide(topology, master, replicas, copies) }];
   });
-  const unassigned = new SlotSet(
-    Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !taken.has(slot)),
-  );
+  const unassigned = taken.complement();
   return [
     ...outages.reverse(),
     ...(unassigned.size === 0 ? [] : masterlessShards(topology, unassigned, unplaced)),

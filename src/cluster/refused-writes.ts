@@ -6,6 +6,7 @@
 
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
 import type { Finding } from './finding.ts';
+import { finding } from './finding.ts';
 import { memoryOf } from './memory.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, mastersOf, type NodeView, nameOfNode, type Topology } from './topology.ts';
@@ -28,11 +29,7 @@ export function findRefusedWrites(topology: Topology): Finding[] {
   const seed = seedsOf(topology);
   return mastersOf(topology).flatMap((node) =>
     writeObstaclesOf(node, seed).map(({ severity, predicate, remedy }) => ({
-      kind: 'refuses-writes',
-      severity,
-      message: `Master ${nameOfNode(node)} ${predicate}.`,
-      nodes: [node.id],
-      slots: [],
+      ...finding('refuses-writes', severity, `Master ${nameOfNode(node)} ${predicate}.`, [node]),
       remedies: [remedy],
     })),
   );

@@ -3,9 +3,11 @@
  * host or zone with more masters than necessary or with their majority. Pure.
  */
 
+import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { tolerableLagBytes } from './copies.ts';
-import type { Finding, FindingKind } from './finding.ts';
+import type { Finding } from './finding.ts';
+import { finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { type PlaceKind, placeOf, spreadingPromotions } from './spread.ts';
@@ -40,19 +42,12 @@ function replicasBehind(topology: Topology): Finding[] {
     const ahead = master?.view?.replication.offset;
     const lagBytes = offset === undefined || ahead === undefined ? 0 : ahead - offset;
     if (lagBytes > tolerableLagBytes && master !== undefined) {
-      const megabytes = (lagBytes / 1e6).toFixed(1);
-      return [
-        risk('replica-behind', `${name} is ${megabytes} MB behind its master ${nameOfNode(master)}.`, [node]),
-      ];
+      const message = `${name} is ${(lagBytes / 1e6).toFixed(1)} MB behind its master ${nameOfNode(master)}.`;
+      return [finding('replica-behind', 'warning', message, [node])];
     }
-    if (silentSeconds !== undefined && silentSeconds > tolerableSilenceSeconds) {
-      return [
-        risk('replica-behind', `${name} has received nothing from its master for ${silentSeconds} s.`, [
-          node,
-        ]),
-      ];
-    }
-    return [];
+    if (silentSeconds === undefined || silentSeconds <= tolerableSilenceSeconds) return [];
+    const message = `${name} has received nothing from its master for ${silentSeconds} s.`;
+    return [finding('replica-behind', 'warning', message, [node])];
   });
 }
 
@@ -71,7 +66,7 @@ function replicasBesideMaster(topology: Topology): Finding[] {
       const master = nodeById(topology, node.masterId ?? '');
       if (master === undefined || placeOf(master, kind) !== placeOf(node, kind)) return [];
       const message = `Replica ${nameOfNode(node)} is ${preposition} the ${kind} of its master ${nameOfNode(master)}: ${placeOf(node, kind)}.`;
-      return [risk('replica-beside-master', message, [node])];
+      return [finding('replica-beside-master', 'warning', message, [node])];
     });
   });
 }
@@ -81,7 +76,7 @@ function tooFewVoters(topology: Topology): Finding[] {
   const voters = slotHolders(topology);
   if (voters.length > 2 || voters.every(({ id }) => replicasOf(topology, id).length === 0)) return [];
   const message = `No automatic failover can win a vote: only masters with slots vote, and if ${voters.length === 1 ? 'the only one' : 'one of the 2'} fails, no majority is left.`;
-  return [risk('no-failover-majority', message, voters)];
+  return [finding('no-failover-majority', 'warning', message, voters)];
 }
 
 /** Advises `failover --spread` for a majority only if that ends the risk. */
@@ -110,21 +105,15 @@ function crowdedPlaces(topology: Topology): Finding[] {
   if (advised.some((found) => found.remedies !== undefined)) return advised;
   const message = `The masters are spread unevenly over the ${kinds.map((kind) => `${kind}s`).join(' and ')}.`;
   const masters = promotions.map(({ master }) => master);
-  return [...risks, { ...risk('uneven-masters', message, masters), remedies }];
+  return [...risks, { ...finding('uneven-masters', 'warning', message, masters), remedies }];
 }
 
 function majoritiesAtRisk(voters: readonly ClusterNode[], kind: PlaceKind): Finding[] {
   const majority = Math.floor(voters.length / 2) + 1;
-  const places = new Set(voters.map((node) => placeOf(node, kind)));
-  return [...places].flatMap((place) => {
-    const there = voters.filter((node) => placeOf(node, kind) === place);
+  return [...groupBy(voters, (node) => placeOf(node, kind))].flatMap(([place, there]) => {
     if (voters.length - there.length >= majority) return [];
     const count = `${there.length} of ${voters.length} masters`;
     const message = `If ${kind} ${place} fails, ${count} fail with it. The rest is no majority, so no replica can be promoted.`;
-    return [risk('majority-at-risk', message, there)];
+    return [finding('majority-at-risk', 'warning', message, there)];
   });
-}
-
-function risk(kind: FindingKind, message: string, nodes: readonly ClusterNode[]): Finding {
-  return { kind, severity: 'warning', message, nodes: nodes.map(({ id }) => id), slots: [] };
 }

@@ -6,6 +6,7 @@
  * this is a minimum-cost flow from shards through hosts to zones, in which a place with n masters costs n squared. Each
  * shard is added along the cheapest path, which may move shards that were placed before.
  */
+import { getOrAdd } from '../core/collections.ts';
 import { tolerableLagBytes } from './copies.ts';
 import { isUp } from './node-state.ts';
 import { whyBehind } from './readiness.ts';
@@ -96,11 +97,8 @@ function hostsOf(choices: readonly Choice[]): HostOf {
   return (node) => {
     // Otherwise each host is a zone of its own, which keeps the search for a path local.
     const [zoneName, hostName] = [placeOf(node, hasZones ? 'zone' : 'host'), placeOf(node, 'host')];
-    const zone: Zone = zones.get(zoneName) ?? { hosts: new Map() };
-    const host: Host = zone.hosts.get(hostName) ?? { zone, masters: new Map() };
-    zones.set(zoneName, zone);
-    zone.hosts.set(hostName, host);
-    return host;
+    const zone = getOrAdd(zones, zoneName, () => ({ hosts: new Map() }));
+    return getOrAdd(zone.hosts, hostName, () => ({ zone, masters: new Map() }));
   };
 }
 

@@ -3,11 +3,11 @@
  * epoch; the reports of other nodes are kept, so that disagreements can be found.
  */
 
-import { compareTexts } from '../core/compare-texts.ts';
+import { getOrAdd, groupBy } from '../core/collections.ts';
 import { shortId } from '../core/short-id.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
-import { type Address, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
+import { type Address, byAddress, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import type { NodeLine, OpenSlot } from '../protocol/text/nodes.ts';
 import type { SlotMigration } from '../protocol/text/slot-migrations.ts';
@@ -148,10 +148,7 @@ export function countSlots(ranges: readonly SlotRange[]): number {
 
 /** The seed first, then by address: the order of CLUSTER NODES has no meaning. */
 export function inOrder({ nodes: [seed, ...others] }: Topology): ClusterNode[] {
-  const sorted = others.sort(
-    (a, b) => compareTexts(a.address.host, b.address.host) || a.address.port - b.address.port,
-  );
-  return seed === undefined ? [] : [seed, ...sorted];
+  return seed === undefined ? [] : [seed, ...others.sort(byAddress)];
 }
 
 export function mastersOf(topology: Topology): ClusterNode[] {
@@ -171,27 +168,14 @@ export function answeringNodes(topology: Topology): ClusterNode[] {
 const replicasByMaster = new WeakMap<Topology['nodes'], Map<string | undefined, ClusterNode[]>>();
 
 export function replicasOf({ nodes }: Topology, masterId: string): ClusterNode[] {
-  let index = replicasByMaster.get(nodes);
-  if (index === undefined) {
-    index = new Map();
-    for (const node of nodes) {
-      const others = index.get(node.masterId);
-      if (others === undefined) index.set(node.masterId, [node]);
-      else others.push(node);
-    }
-    replicasByMaster.set(nodes, index);
-  }
+  const index = getOrAdd(replicasByMaster, nodes, () => groupBy(nodes, (node) => node.masterId));
   return [...(index.get(masterId) ?? [])];
 }
 
 const nodesById = new WeakMap<Topology['nodes'], ReadonlyMap<string, ClusterNode>>();
 
 export function nodeById({ nodes }: Topology, id: string): ClusterNode | undefined {
-  let index = nodesById.get(nodes);
-  if (index === undefined) {
-    index = new Map(nodes.toReversed().map((node) => [node.id, node]));
-    nodesById.set(nodes, index);
-  }
+  const index = getOrAdd(nodesById, nodes, () => new Map(nodes.toReversed().map((node) => [node.id, node])));
   return index.get(id);
 }
 
@@ -200,12 +184,7 @@ const indexes = new WeakMap<object, ReadonlyMap<string, number>>();
 
 /** The line of a view about a node. */
 export function lineIn(view: NodeView, id: string): NodeLine | undefined {
-  const key = view.kind ?? view;
-  let index = indexes.get(key);
-  if (index === undefined) {
-    index = new Map(view.lines.map((line, at) => [line.id, at]));
-    indexes.set(key, index);
-  }
+  const index = getOrAdd(indexes, view.kind ?? view, () => new Map(view.lines.map(({ id }, at) => [id, at])));
   const at = index.get(id);
   return at === undefined ? undefined : view.lines[at];
 }

@@ -180,12 +180,6 @@ export class ByteWriter {
     this.#buffer.fill(0, at, at + count);
     return this;
   }
-  /** Overwrites four bytes that are already written, for a length that is known only at the end. */
-  patchU32be(at: number, value: number): this {
-    if (at + 4 > this.#length) throw new BytesError('patch outside what was written');
-    this.#buffer.writeUInt32BE(value, at);
-    return this;
-  }
   /** Empties the buffer and reuses its memory: views returned by `bytes` are overwritten. */
   clear(): void {
     this.#length = 0;

@@ -2,8 +2,10 @@
  * Makes a folder with those above it. The recursive mkdir of Node.js never returns where the system answers ENOENT for a folder
  * whose parent exists, as /proc does.
  */
+
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { codeOf } from './file-errors.ts';
 
 /** Returns the outermost folder that was made; undefined when all were there. Throws what the system says. */
 export function makeFolder(dir: string, mode = 0o700): string | undefined {
@@ -14,8 +16,7 @@ export function makeFolder(dir: string, mode = 0o700): string | undefined {
       mkdirSync(folder, { mode });
     } catch (error) {
       // Another process may have made it; a broken link is found out by the next one.
-      const isThere = error instanceof Error && 'code' in error && error.code === 'EEXIST';
-      if (!isThere || !existsSync(folder)) throw error;
+      if (codeOf(error) !== 'EEXIST' || !existsSync(folder)) throw error;
     }
   }
   return missing.at(-1);

@@ -6,6 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, constants, copyFileSync, fsyncSync, linkSync, openSync, readFileSync } from 'node:fs';
 import { expectSystemError } from './expected-errors.ts';
+import { codeOf } from './file-errors.ts';
 
 /** The parts of the system that tests replace to simulate another one. */
 export interface System {
@@ -62,7 +63,7 @@ function exists(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
+    return codeOf(error) === 'EPERM';
   }
 }
 
@@ -90,7 +91,7 @@ function statFields(pid: number): string[] {
 }
 
 /** Errors of systems that cannot sync folders. Source: Redis util.c fsyncFileDir. */
-const cannotSync: ReadonlySet<string | undefined> = new Set(['EBADF', 'EINVAL']);
+const cannotSync: ReadonlySet<string> = new Set(['EBADF', 'EINVAL']);
 
 /**
  * Syncs a folder: a new or renamed file survives a power loss only after that. Does nothing where folders cannot be
@@ -102,14 +103,14 @@ export function syncFolder(path: string, system = thisSystem): void {
   try {
     system.fsync(folder);
   } catch (error) {
-    if (!cannotSync.has((error as NodeJS.ErrnoException).code)) throw error;
+    if (!cannotSync.has(codeOf(error))) throw error;
   } finally {
     closeSync(folder);
   }
 }
 
 /** Errors of file systems without hard links. */
-const cannotLink: ReadonlySet<string | undefined> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']);
+const cannotLink: ReadonlySet<string> = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS']);
 
 /**
  * Gives a finished file a second name. False if that exists already. Copies the file where the file system has no
@@ -120,12 +121,12 @@ export function linkFile(existing: string, path: string, system = thisSystem): b
     try {
       system.link(existing, path);
     } catch (error) {
-      if (!cannotLink.has((error as NodeJS.ErrnoException).code)) throw error;
+      if (!cannotLink.has(codeOf(error))) throw error;
       copyFileSync(existing, path, constants.COPYFILE_EXCL);
     }
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (codeOf(error) === 'EEXIST') return false;
     throw error;
   }
 }

@@ -10,7 +10,7 @@ import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
-import { findGroupProblems, hasGroupErrors } from '../sentinel/health.ts';
+import { findGroupProblems } from '../sentinel/health.ts';
 import { surveyGroup } from '../survey/sentinels.ts';
 import { survey } from '../survey/survey.ts';
 import { credentialsFor } from './password.ts';
@@ -65,7 +65,7 @@ export async function status(
       const seeds = sentinels.map(({ port }) => ({ host: '127.0.0.1', port }));
       const group = await surveyGroup(pool, seeds);
       const checkedGroup = { group, findings: findGroupProblems(group) };
-      const ok = isHealthy && !hasGroupErrors(checkedGroup.findings);
+      const ok = isHealthy && !hasErrors(checkedGroup.findings);
       return { cluster, running, ended, topology: undefined, findings: [], checkedGroup, ok };
     }
     const topology = await survey(pool, [{ host: '127.0.0.1', port: first.port }]);

@@ -5,8 +5,10 @@
  * memory it moves no more than necessary to be within the threshold. By processor time or traffic it moves hot slots
  * first. No master both gives and takes. Source: redis-cli.c clusterManagerCommandRebalance.
  */
+
 import { openBetween } from '../cluster/open-slots.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
+import { getOrAdd, minBy } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { moveHotSlots } from './hot-slots.ts';
@@ -241,11 +243,7 @@ function limitToNeed(
 function drain(source: Holder, holders: readonly Holder[], transfers: Transfers, loads: SlotLoads): void {
   const lacking = holders.filter(({ role }) => role === 'takes');
   const others = lacking.length > 0 ? lacking : holders.filter(({ weight }) => weight > 0);
-  const roomiest = (): Holder | undefined =>
-    others.reduce<Holder | undefined>(
-      (best, holder) => (best === undefined || holder.due < best.due ? holder : best),
-      undefined,
-    );
+  const roomiest = (): Holder | undefined => minBy(others, ({ due }) => due);
   let target = roomiest();
   let run: number[] = [];
   let sum = 0;
@@ -305,8 +303,7 @@ class Transfers {
   move(source: Holder, target: Holder, slots: readonly number[]): void {
     if (slots.length === 0) return;
     const key = `${source.node.id} ${target.node.id}`;
-    const pair = this.#pairs.get(key) ?? { source, target, slots: [] };
-    this.#pairs.set(key, pair);
+    const pair = getOrAdd(this.#pairs, key, () => ({ source, target, slots: [] }));
     for (const slot of slots) {
       source.own.delete(slot);
       target.own.add(slot);

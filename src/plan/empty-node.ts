@@ -1,7 +1,9 @@
 /** Checks whether a node may join a cluster: it must be empty and not part of one. Pure. */
+
 import { badMixtureOf } from '../cluster/mixture.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/topology.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 
@@ -30,9 +32,9 @@ export function refuseUsed(node: ClusterNode, hint?: string): void {
   const others = (node.view?.lines.length ?? 1) - 1;
   const keys = node.view?.keyCount ?? 0;
   const reasons: string[] = [];
-  if (others > 0) reasons.push(`knows ${others} other node${others === 1 ? '' : 's'}`);
+  if (others > 0) reasons.push(`knows ${counted(others, 'other node')}`);
   if (node.slotCount > 0) reasons.push(`has ${node.slotCount} slots`);
-  if (keys > 0) reasons.push(`contains ${keys} key${keys === 1 ? '' : 's'}`);
+  if (keys > 0) reasons.push(`contains ${counted(keys, 'key')}`);
   if (reasons.length === 0) return;
   throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is not empty: it ${reasons.join(' and ')}.`, {
     hint:

@@ -2,6 +2,7 @@
  * Balances load by moving the hottest slots one at a time. This moves few slots, where whole ranges would include
  * thousands of cold ones. Pure.
  */
+import { minBy } from '../core/collections.ts';
 import type { SlotSet } from '../protocol/slots/slot-set.ts';
 import { loadOf, type SlotLoads } from './pick-slots.ts';
 
@@ -28,11 +29,9 @@ export function moveHotSlots<Master extends Loaded>(
 ): void {
   const stuck = new Set<Master>();
   for (;;) {
-    const source = extreme(
-      givers.filter((master) => !stuck.has(master)),
-      (a, b) => ratio(a) > ratio(b),
-    );
-    const target = extreme(takers, (a, b) => ratio(a) < ratio(b));
+    const able = givers.filter((master) => !stuck.has(master));
+    const source = minBy(able, (master) => -ratio(master));
+    const target = minBy(takers, ratio);
     if (source === undefined || target === undefined || !(isOver(source) || isOver(target))) return;
     const slot = bestSlot(source, target, loads);
     if (slot === undefined) stuck.add(source);
@@ -43,16 +42,6 @@ export function moveHotSlots<Master extends Loaded>(
 /** Load relative to the share; infinite for a master without a share. */
 function ratio({ load, expected }: Loaded): number {
   return expected > 0 ? load / expected : Number.POSITIVE_INFINITY;
-}
-
-function extreme<Master>(
-  masters: readonly Master[],
-  isBetter: (a: Master, b: Master) => boolean,
-): Master | undefined {
-  return masters.reduce<Master | undefined>(
-    (best, master) => (best === undefined || isBetter(master, best) ? master : best),
-    undefined,
-  );
 }
 
 /** The slot whose move lowers the higher of both ratios most; undefined if no hot slot is worth moving. */

@@ -180,3 +180,12 @@ export interface PlainPlan extends AnyPlan {
 }
 
 export type Plan = CreatePlan | ReshardPlan | RebalancePlan | AddNodePlan | PlainPlan;
+
+export function plainPlan(
+  operation: PlainPlan['operation'],
+  seed: Address,
+  steps: readonly Step[],
+  options = defaultMoveOptions,
+): PlainPlan {
+  return { version: PLAN_VERSION, operation, seed, options, steps };
+}

@@ -2,9 +2,10 @@
  * Models a group: Sentinels, the masters that they watch, and the replicas. An immutable snapshot of what each of them
  * reported. If Sentinels disagree about a master, the highest config epoch decides, as it does among them.
  */
+
 import type { Pause } from '../cluster/topology.ts';
-import { compareTexts } from '../core/compare-texts.ts';
-import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
+import { minBy } from '../core/collections.ts';
+import { type Address, byAddress, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 
 /** A Sentinel in the list of another one. */
@@ -153,12 +154,13 @@ export function watchersOf({ sentinels }: Pick<Group, 'sentinels'>, name: string
   });
 }
 
+export function sentinelsOf(watchers: readonly Watcher[]): SentinelNode[] {
+  return watchers.map(({ sentinel }) => sentinel);
+}
+
 /** The view with the highest config epoch. */
 export function latestView(watchers: readonly Watcher[]): MasterView | undefined {
-  return watchers.reduce<MasterView | undefined>(
-    (best, { view }) => (best === undefined || view.configEpoch > best.configEpoch ? view : best),
-    undefined,
-  );
+  return minBy(watchers, ({ view }) => -view.configEpoch)?.view;
 }
 
 /** Addresses of all masters and replicas that the Sentinels list. */
@@ -212,8 +214,4 @@ function masterOf(
     master: server(latest.address, 'master'),
     replicas: [...listed.values()].map((address) => server(address, 'replica')).sort(byAddress),
   };
-}
-
-function byAddress(a: { readonly address: Address }, b: { readonly address: Address }): number {
-  return compareTexts(a.address.host, b.address.host) || a.address.port - b.address.port;
 }

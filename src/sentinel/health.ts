@@ -5,14 +5,12 @@
  * is for information.
  */
 
-import type { Severity } from '../core/severity.ts';
+import { severities } from '../core/severity.ts';
 import type { GroupFinding, GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
 import { findSentinelProblems } from './sentinels.ts';
 import { findServerProblems } from './servers.ts';
 import { findSettingProblems } from './settings.ts';
-
-const order: readonly Severity[] = ['error', 'warning', 'note'];
 
 /** Errors first, then warnings, then notes. */
 export function findGroupProblems(group: Group): GroupFinding[] {
@@ -24,11 +22,7 @@ export function findGroupProblems(group: Group): GroupFinding[] {
       ...findSettingProblems(group, watched),
     ]),
   ];
-  return order.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
-}
-
-export function hasGroupErrors(findings: readonly GroupFinding[]): boolean {
-  return findings.some(({ severity }) => severity === 'error');
+  return severities.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
 }
 
 const passing: readonly GroupFindingKind[] = [

@@ -1,10 +1,12 @@
 /** Reports what a group still lacks to be available, converged or fully replicated. Pure. */
+
 import { sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,
   nameOf,
   namesOf,
   type Server,
+  sentinelsOf,
   serversOf,
   type WatchedMaster,
   watchersOf,
@@ -97,7 +99,7 @@ function unlisted(group: Group): string[] {
       const unaware = watchersOf(group, name).filter(
         ({ view }) => !view.replicas.some(({ address }) => sameAddress(address, replica.address)),
       );
-      const names = namesOf(unaware.map(({ sentinel }) => sentinel));
+      const names = namesOf(sentinelsOf(unaware));
       return unaware.length === 0 ? [] : [`replica ${nameOf(replica)} is not known to ${names}`];
     }),
   );

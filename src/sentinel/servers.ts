@@ -1,7 +1,8 @@
 /** Finds problems of a watched master and its replicas: failures, wrong roles, and replicas that cannot take over. Pure. */
 
+import { tolerableLagBytes } from '../cluster/copies.ts';
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
-import { describeRemedy } from '../cluster/remedy.ts';
+import { describeRemedy, redisCli } from '../cluster/remedy.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import {
   bestCopy,
@@ -22,13 +23,13 @@ import {
   nameOf,
   namesOf,
   type Server,
+  sentinelsOf,
   type WatchedMaster,
   watchersOf,
 } from './group.ts';
 import { majorityOf, resetRemedy, votersOf } from './sentinels.ts';
+import { leaderOf } from './switch.ts';
 
-/** A smaller lag is normal under load. */
-const tolerableLagBytes = 1_000_000;
 /** A replica may be without its master for this many times down-after-milliseconds (sentinelSelectSlave). */
 const validDownAfters = 10;
 
@@ -68,7 +69,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const watchers = watchersOf(group, name);
   const ofMaster = watchers.filter(({ view }) => sameAddress(view.address, master.address));
   const suspecting = ofMaster.filter(({ view }) => isDown(view.flags));
-  const failingOver = watchers.some(({ view }) => view.flags.includes('failover_in_progress'));
+  const failingOver = leaderOf(group, name) !== undefined;
   const own = `Master ${name} (${nameOf(master)})`;
   const wait = `\`trib wait ${formatAddress(group.seed)}\``;
   const notes = failingOver
@@ -97,7 +98,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
     return [...notes, found('wrong-role', 'error', watched, message, [master], cure)];
   }
   if (suspecting.length === 0) return notes;
-  const by = namesOf(suspecting.map(({ sentinel }) => sentinel));
+  const by = namesOf(sentinelsOf(suspecting));
   const message = `${own} answers, but is down according to ${by}.`;
   const cure = `Open its port to these Sentinels. If it requires a password, they need it: \`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD\`.`;
   return [...notes, found('reported-down', 'error', watched, message, [master], cure)];
@@ -114,16 +115,13 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
   });
 }
 
-function saveAdvice({ address: { host, port } }: Server): string {
-  return `Save the keys now, and copy the RDB file out of the replica's folder: \`redis-cli -h ${host} -p ${port} save\`.`;
+function saveAdvice(replica: Server): string {
+  return `Save the keys now, and copy the RDB file out of the replica's folder: \`${redisCli(replica, 'save')}\`.`;
 }
 
 function forceAdvice({ seed }: Group, { name }: WatchedMaster, replica: Server): string {
-  const { host, port } = replica.address;
   const allow =
-    replica.view?.priority === 0
-      ? `\`redis-cli -h ${host} -p ${port} config set replica-priority 100\`, then `
-      : '';
+    replica.view?.priority === 0 ? `\`${redisCli(replica, 'config set replica-priority 100')}\`, then ` : '';
   return `${allow}\`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force\``;
 }
 
@@ -161,16 +159,8 @@ function betterCopies(group: Group, watched: WatchedMaster): GroupFinding[] {
     best === undefined || contenders.includes(best)
       ? keep
       : `${saveAdvice(best)} Then promote it: ${forceAdvice(group, watched, best)}. ${keep}`;
-  return [
-    found(
-      'old-candidate',
-      'error',
-      watched,
-      `The Sentinels would promote a replica with old data: ${lack}`,
-      contenders,
-      cure,
-    ),
-  ];
+  const message = `The Sentinels would promote a replica with old data: ${lack}`;
+  return [found('old-candidate', 'error', watched, message, contenders, cure)];
 }
 
 function refusedWrites(group: Group, watched: WatchedMaster): GroupFinding[] {
@@ -230,7 +220,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
   const cure =
     isByPriority && chosen !== undefined
-      ? `Allow one: \`redis-cli -h ${chosen.address.host} -p ${chosen.address.port} config set replica-priority 100\`.`
+      ? `Allow one: \`${redisCli(chosen, 'config set replica-priority 100')}\`.`
       : undefined;
   return [found('no-candidate', severity, watched, message, replicas, cure)];
 }
@@ -239,7 +229,6 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
   const { name, master } = watched;
   const { view } = replica;
   const own = `Replica ${nameOf(replica)}`;
-  const { host, port } = replica.address;
   if (view === undefined) {
     const isSuspected = watchersOf(group, name).some((watcher) =>
       watcher.view.replicas.some((one) => sameAddress(one.address, replica.address) && isMissed(one)),
@@ -247,27 +236,14 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     // A failover makes the Sentinels forget the last INFO of each server.
     const hasMissedFailover =
       watched.configEpoch > 0 && lastSeen(group.sentinels, replica.address) === undefined;
-    return isSuspected
-      ? [
-          found(
-            'stale-replica',
-            'warning',
-            watched,
-            `${own} of ${name} does not answer (${reasonOf(replica)}).`,
-            [replica],
-            `${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`,
-          ),
-        ]
-      : [
-          found(
-            'unreachable-address',
-            'warning',
-            watched,
-            `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`,
-            [replica],
-            `If clients cannot reach it either, announce another address: \`redis-cli -h ${host} -p ${port} config set replica-announce-ip ADDRESS\`.`,
-          ),
-        ];
+    if (isSuspected) {
+      const message = `${own} of ${name} does not answer (${reasonOf(replica)}).`;
+      const cure = `${hasMissedFailover ? 'It has not answered since the failover. If its files may have writes that the new master lacks, copy them: it overwrites them when it starts. ' : ''}Start it again. ${resetRemedy(group, name)}`;
+      return [found('stale-replica', 'warning', watched, message, [replica], cure)];
+    }
+    const message = `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
+    const cure = `If clients cannot reach it either, announce another address: \`${redisCli(replica, 'config set replica-announce-ip ADDRESS')}\`.`;
+    return [found('unreachable-address', 'warning', watched, message, [replica], cure)];
   }
   if (!follows(replica, watched)) {
     const instead =
@@ -278,7 +254,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const otherwise =
       master.view === undefined
         ? ''
-        : ` If not, and its own keys are not needed: \`redis-cli -h ${host} -p ${port} replicaof ${master.address.host} ${master.address.port}\`.`;
+        : ` If not, and its own keys are not needed: \`${redisCli(replica, `replicaof ${master.address.host} ${master.address.port}`)}\`.`;
     const cure = `The Sentinels correct this after some seconds.${otherwise}`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], cure)];
@@ -308,8 +284,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
     const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
     const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
     const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
-    const { host, port } = replica.address;
-    const cure = `See its log and its load. If it was paused by mistake: \`redis-cli -h ${host} -p ${port} client unpause\`.`;
+    const cure = `See its log and its load. If it was paused by mistake: \`${redisCli(replica, 'client unpause')}\`.`;
     return [found('replica-behind', 'warning', watched, message, [replica], cure)];
   }
   if (lagBytes <= tolerableLagBytes) return [];
@@ -321,9 +296,8 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
 function priorityNote(watched: WatchedMaster, replica: Server): GroupFinding[] {
   const isOnly = watched.replicas.every(({ view }) => view?.priority === 0);
   if (replica.view?.priority !== 0 || isOnly) return [];
-  const { host, port } = replica.address;
   const message = `Replica ${nameOf(replica)} is never promoted: its replica-priority is 0.`;
-  const cure = `If that is not intended: \`redis-cli -h ${host} -p ${port} config set replica-priority 100\`.`;
+  const cure = `If that is not intended: \`${redisCli(replica, 'config set replica-priority 100')}\`.`;
   return [found('never-promoted', 'note', watched, message, [replica], cure)];
 }
 

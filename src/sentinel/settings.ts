@@ -1,12 +1,16 @@
 /** Finds settings that differ between Sentinels, and passwords with which a server could not follow a new master. Pure. */
+
+import { redisCli } from '../cluster/remedy.ts';
+import { groupBy } from '../core/collections.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { GroupFinding } from './finding.ts';
+import { found } from './finding.ts';
 import {
   type Group,
   type MasterView,
   nameOf,
   namesOf,
-  type SentinelNode,
+  sentinelsOf,
   serversOf,
   type WatchedMaster,
   watchersOf,
@@ -24,24 +28,16 @@ export function findSettingProblems(group: Group, watched: WatchedMaster): Group
   return [...differing(group, watched), ...wrongPasswords(watched)];
 }
 
-function differing(group: Group, { name }: WatchedMaster): GroupFinding[] {
+function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
+  const { name } = watched;
   const watchers = watchersOf(group, name);
   return compared.flatMap(([setting, valueIn]) => {
-    const byValue = new Map<number, SentinelNode[]>();
-    for (const { sentinel, view } of watchers)
-      byValue.set(valueIn(view), [...(byValue.get(valueIn(view)) ?? []), sentinel]);
+    const byValue = groupBy(watchers, ({ view }) => valueIn(view));
     if (byValue.size < 2) return [];
-    const values = [...byValue].map(([value, its]) => `${value} on ${namesOf(its)}`);
-    return [
-      {
-        kind: 'configuration-drift',
-        severity: 'warning',
-        master: name,
-        message: `The Sentinels of ${name} have different values of ${setting}: ${values.join('; ')}.`,
-        nodes: watchers.map(({ sentinel }) => nameOf(sentinel)),
-        cure: `\`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE\` sets it everywhere.`,
-      },
-    ];
+    const values = [...byValue].map(([value, its]) => `${value} on ${namesOf(sentinelsOf(its))}`);
+    const message = `The Sentinels of ${name} have different values of ${setting}: ${values.join('; ')}.`;
+    const cure = `\`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE\` sets it everywhere.`;
+    return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), cure)];
   });
 }
 
@@ -50,7 +46,7 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
   const servers = serversOf(watched).filter(({ view }) => view?.settings !== undefined);
   const setting = (server: (typeof servers)[number], name: string): string =>
     server.view?.settings?.get(name) ?? '';
-  const unable = servers.flatMap((server) => {
+  return servers.flatMap((server) => {
     if (setting(server, 'masteruser') !== '') return [];
     const closed = servers.filter(
       (other) =>
@@ -58,19 +54,11 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
         setting(other, 'requirepass') !== '' &&
         setting(other, 'requirepass') !== setting(server, 'masterauth'),
     );
-    return closed.length === 0 ? [] : [{ server, closed }];
-  });
-  return unable.map(({ server, closed }) => {
-    const { host, port } = server.address;
+    if (closed.length === 0) return [];
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
-    return {
-      kind: 'wrong-password',
-      severity: isNow ? 'error' : 'warning',
-      master: watched.name,
-      message: `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`,
-      nodes: [nameOf(server)],
-      cure: `\`redis-cli -h ${host} -p ${port} config set masterauth PASSWORD\`, and the same in its configuration file.`,
-    };
+    const message = `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
+    const cure = `\`${redisCli(server, 'config set masterauth PASSWORD')}\`, and the same in its configuration file.`;
+    return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], cure)];
   });
 }

@@ -14,7 +14,8 @@ import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { hidesUnownedKeys, versionOf } from '../protocol/text/server-replies.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
 import { untilReplicated } from '../runtime/guards/until-ready.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
@@ -57,7 +58,7 @@ export async function gatherKeys(
   const drainer = new SlotDrainer(ends, guard, context);
   const stuck: StuckSlot[] = [];
   const info = parseInfo(String(await source.demand(['INFO', 'server'], { repeatable: true })));
-  const hides = hidesUnownedKeys(versionOf(info));
+  const hides = hasTrait(versionOf(info), 'hides-unowned-keys');
   let did = false;
   for (let at = 0; at < slots.length; at += slotsAtOnce) {
     if (context.signal.aborted) return { ...step, slots: rangesOf(slots.slice(at)) };

@@ -11,7 +11,8 @@ import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
-import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { poll, type StepContext } from '../runtime/context.ts';
 import { askPatiently } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
@@ -37,7 +38,8 @@ export async function reconnect(
     async () => {
       const views = await askPatiently(context.pool, nodes);
       if (typeof views === 'string') return views;
-      mayBeBanned = forgotten === true && views.some((view) => gossipsForgottenNodes(versionFrom(view)));
+      mayBeBanned =
+        forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
       masters.push(...nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? []))));
       return undefined;
     },

@@ -8,7 +8,8 @@ import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { keepsForeignOffset, versionOf } from '../protocol/text/server-replies.ts';
+import { hasBug } from '../protocol/text/releases.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
 import { Interrupted, poll, type StepContext } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
@@ -56,7 +57,8 @@ export async function nodesToHold(
       const asking = pool.at(node).pipeline(questions, { repeatable: true });
       const [setting, server, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
-      if (offset === 0 || !keepsForeignOffset(versionOf(parseInfo(String(server))))) return 'safe';
+      if (offset === 0 || !hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset'))
+        return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
       return String(setting[1]) === 'no' ? 'held' : 'safe';
     }),

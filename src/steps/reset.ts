@@ -9,7 +9,8 @@ import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { gossipsForgottenNodes, versionFrom } from '../protocol/text/server-replies.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import type { StepContext } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 import { displacementOf, presenceOf } from '../runtime/temporary-settings.ts';
@@ -44,7 +45,11 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
     );
   }
   // Servers that gossip forgotten nodes would refuse the old node ID for 60 s.
-  const command = ['CLUSTER', 'RESET', gossipsForgottenNodes(versionFrom(view)) ? 'HARD' : 'SOFT'];
+  const command = [
+    'CLUSTER',
+    'RESET',
+    hasTrait(versionFrom(view), 'gossips-forgotten-nodes') ? 'HARD' : 'SOFT',
+  ];
   const client = context.pool.at(node);
   // Pipelined, so that no client gets the node's slot map, which is empty now: ioredis would drop all its connections
   // and fail pending commands.

@@ -147,7 +147,7 @@ async function askView(
   };
 }
 
-function replicationIn(info: InfoFields): Replication {
+export function replicationIn(info: InfoFields): Replication {
   const [host, port] = [info.get('master_host'), infoNumber(info, 'master_port')];
   const formerId = info.get('master_replid2');
   // The first byte that is not part of the former history, or -1.

@@ -19,3 +19,11 @@ export async function askSettings(
     ),
   );
 }
+
+const defaultNodeTimeoutMs = 15_000;
+
+/** Returns the default of the servers if CONFIG is denied. Throws a TribError. */
+export async function askNodeTimeoutMs(client: NodeClient): Promise<number> {
+  const name = 'cluster-node-timeout';
+  return Number((await askSettings(client, [name]))?.get(name) ?? defaultNodeTimeoutMs);
+}

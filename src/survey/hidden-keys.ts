@@ -14,7 +14,8 @@ import { RdbScanner } from '../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
-import { hidesUnownedKeys, versionFrom } from '../protocol/text/server-replies.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { keysToTrim } from '../protocol/text/slot-migrations.ts';
 import { keyspaceCommand } from './databases.ts';
 
@@ -26,7 +27,7 @@ export async function countHiddenKeys(
   pool: ClientPool,
   node: ClusterNode,
 ): Promise<ReadonlyMap<number, number>> {
-  if (node.view === undefined || !hidesUnownedKeys(versionFrom(node.view))) return new Map();
+  if (node.view === undefined || !hasTrait(versionFrom(node.view), 'hides-unowned-keys')) return new Map();
   const hidden = await askHiddenTotal(pool.at(node));
   if (hidden <= 0) return new Map();
   const visible = SlotSet.fromRanges(node.slots);

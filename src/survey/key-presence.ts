@@ -1,7 +1,9 @@
 /** Asks a server which of some keys exist. Uses PTTL, which does not count as a use of a key and tells when it expires. */
+
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
+import { groupBy } from '../core/collections.ts';
 import { isAccessDenied, isUnknownCommand } from '../protocol/text/server-replies.ts';
 
 /** A key that is missing so shortly before its time may have expired, since the clocks of servers differ. */
@@ -68,8 +70,7 @@ export async function askPresence(
   clock: Clock,
   imports = false,
 ): Promise<Presence> {
-  const answers = [...new Set(keys.map(({ database }) => database))].map(async (database) => {
-    const own = keys.filter((seen) => seen.database === database);
+  const answers = [...groupBy(keys, ({ database }) => database)].map(async ([database, own]) => {
     const sentMs = clock.monotonicMs();
     const replies = await client.in(database).pipeline(presenceCommands(own, imports)).catch(ifFailed([]));
     return presenceIn(own, replies, sentMs, clock.monotonicMs());

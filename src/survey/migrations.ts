@@ -54,7 +54,7 @@ export async function askMigrations(
   version: ServerVersion | undefined,
   count = keysInMigration,
 ): Promise<readonly MeasuredMigration[] | undefined> {
-  const [list] = migrationQuestions(version);
+  const list = version && migrationList(version);
   if (version === undefined || list === undefined) return undefined;
   const [reply] = await client.pipeline([list], { repeatable: true });
   return readMigrations(client, version, reply, count);

@@ -7,7 +7,6 @@ import { migrationsIn } from '../cluster/migrations.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
-import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { infoKeyCount, parseInfo } from '../protocol/text/info.ts';
 import { fetchOwnNode, isMaster } from './cluster-nodes.ts';
@@ -46,7 +45,7 @@ async function hasMoreThanItsSlots(pool: ClientPool, node: ClusterNode): Promise
 async function foreignSlots(pool: ClientPool, node: ClusterNode): Promise<number[]> {
   const client = pool.at(node);
   const owned = SlotSet.fromRanges(node.slots);
-  const others = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !owned.has(slot));
+  const others = [...owned.complement()];
   const counts = await countKeys(client, others);
   // A move or a failover may have begun since the survey.
   const now = await fetchOwnNode(client);

@@ -40,7 +40,7 @@ import {
 } from '../sentinel/group.ts';
 import { asAnnounced } from '../sentinel/switch.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
-import { linkDownSeconds } from './ask-node.ts';
+import { replicationIn } from './ask-node.ts';
 import { settingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
@@ -367,19 +367,18 @@ async function askView(
   client.noteRunId(serverInfo.get('run_id'));
   check?.(serverInfo);
   const isMaster = info.get('role') === 'master';
-  const port = infoNumber(info, 'master_port');
-  const endOffset = infoNumber(info, 'second_repl_offset') ?? -1;
+  const { source, downSeconds, syncing, offset, id, former } = replicationIn(info);
   return {
     runId: serverInfo.get('run_id') ?? '',
     role: isMaster ? 'master' : 'replica',
-    master: isMaster || port === undefined ? undefined : { host: info.get('master_host') ?? '', port },
+    master: source,
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',
-    linkDownSeconds: linkDownSeconds(info),
-    syncing: info.get('master_sync_in_progress') === '1',
+    linkDownSeconds: downSeconds,
+    syncing,
     loading: ping instanceof ReplyError && isLoading(ping.message),
-    offset: infoNumber(info, isMaster ? 'master_repl_offset' : 'slave_repl_offset'),
-    replicationId: info.get('master_replid'),
-    former: endOffset < 0 ? undefined : { replicationId: info.get('master_replid2') ?? '', endOffset },
+    offset,
+    replicationId: id,
+    former: former && { replicationId: former.id, endOffset: former.offset + 1 },
     uptimeSeconds: infoNumber(serverInfo, 'uptime_in_seconds'),
     priority: infoNumber(info, 'slave_priority'),
     keyCount: infoKeyCount(parseInfo(keyspace)),

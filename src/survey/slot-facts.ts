@@ -2,12 +2,14 @@
  * Counts keys in slots that are in doubt, on every master that answers. With `search`, also counts the keys in each
  * master's own slots, and searches all others if these do not account for all its keys. Only reads.
  */
+
 import type { ClientPool } from '../client/pool.ts';
 import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
-import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
+import { getOrAdd } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { hidesUnownedKeys, versionFrom } from '../protocol/text/server-replies.ts';
+import { hasTrait } from '../protocol/text/releases.ts';
+import { versionFrom } from '../protocol/text/server-replies.ts';
 import { countHiddenKeys } from './hidden-keys.ts';
 import { countKeys } from './slot-keys.ts';
 
@@ -24,11 +26,8 @@ export async function askSlotFacts(
   const keys = new Map<number, Map<string, number>>();
   await Promise.all(
     answeringMasters(topology).map(async (node) => {
-      for (const [slot, count] of await countOn(pool, node, doubtful, search)) {
-        const holders = keys.get(slot) ?? new Map<string, number>();
-        holders.set(node.id, count);
-        keys.set(slot, holders);
-      }
+      for (const [slot, count] of await countOn(pool, node, doubtful, search))
+        getOrAdd(keys, slot, () => new Map()).set(node.id, count);
     }),
   );
   return { keys };
@@ -49,10 +48,10 @@ async function countOn(
   if (search) for (const slot of SlotSet.fromRanges(node.slots)) first.add(slot);
   const counted = await countSlots(pool, node, [...first], found);
   // Under writes, the count can reach the total of the survey although keys are hidden.
-  if (search && node.view !== undefined && hidesUnownedKeys(versionFrom(node.view)))
+  if (search && node.view !== undefined && hasTrait(versionFrom(node.view), 'hides-unowned-keys'))
     return new Map([...found, ...(await countHiddenKeys(pool, node))]);
   if (!search || counted >= total) return found;
-  const rest = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !first.has(slot));
+  const rest = [...first.complement()];
   await countSlots(pool, node, rest, found);
   return found;
 }

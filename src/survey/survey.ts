@@ -1,6 +1,6 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
-import { ConnectionLost, ifFailed } from '../client/command.ts';
+import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/clones.ts';
@@ -18,6 +18,7 @@ import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
 import { NodeRefuses, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
+import { isPassingFailure } from './sentinels.ts';
 
 export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'onlyMembers'> {
   /** Also query atomic slot migrations, if the seed's version supports them. */
@@ -83,11 +84,8 @@ export async function surveyNow(
 ): Promise<Topology> {
   const impatient = pool.impatient();
   try {
-    const seeds = nodes.filter(hasAddress);
-    return await survey(
-      impatient,
-      seeds.map(({ address }) => address),
-    );
+    const seeds = nodes.filter(hasAddress).map(({ address }) => address);
+    return await survey(impatient, seeds);
   } finally {
     impatient.close();
   }
@@ -164,8 +162,7 @@ async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Op
     } catch (error) {
       // Errors of a single seed, and of one that answers unexpectedly, are reported unchanged.
       const isTemporary =
-        error instanceof ConnectionLost ||
-        (error instanceof TribError && error.code === 'timeout') ||
+        isPassingFailure(error) ||
         (error instanceof NodeRefuses &&
           (error.refusal !== 'not-clustered' || pool.directory.clusterAt(seed) !== undefined));
       if (lone === undefined && (!isTemporary || seeds.length === 1)) throw error;

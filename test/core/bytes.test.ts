@@ -54,11 +54,4 @@ describe('ByteReader and ByteWriter', () => {
     expect(() => new ByteReader(Buffer.alloc(4), 5)).toThrow(BytesError);
     expect(() => new ByteReader(Buffer.alloc(4), 0, 5)).toThrow(BytesError);
   });
-
-  it('patch only bytes that are already written', () => {
-    const writer = new ByteWriter().u32be(0).u8(7);
-    writer.patchU32be(0, 0xfffffffe);
-    expect([...writer.bytes()]).toEqual([255, 255, 255, 254, 7]);
-    expect(() => writer.patchU32be(2, 1)).toThrow(BytesError);
-  });
 });

@@ -5,6 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
@@ -133,11 +134,8 @@ function askRoutes(
   connect: Connect,
 ): Promise<Route[]> {
   const servers = new Map<string, Promise<Server>>();
-  const ask = (end: End): Promise<Server> => {
-    const server = servers.get(nameOf(end)) ?? askServer(connect(end), end.id);
-    servers.set(nameOf(end), server);
-    return server;
-  };
+  const ask = (end: End): Promise<Server> =>
+    getOrAdd(servers, nameOf(end), () => askServer(connect(end), end.id));
   return Promise.all(
     planned
       .filter(({ target }) => answers(target))

@@ -4,6 +4,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
+import { groupBy } from '../../core/collections.ts';
 import type { RestoreFiles, Step } from '../../plan/plan.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
 import { selectionOfStep } from '../../plan/steps/restore-files.ts';
@@ -105,16 +106,10 @@ async function measureSync(keys: KeyScope, routes: readonly Route[], scope: Scop
     hasKey: (key) => keys.hasKey(key),
     fromDb,
   };
-  const sources = [...new Set(routes.flatMap(({ source }) => source ?? []))];
-  const shared = { ...scope, steps: sources.length };
-  const loads = sources.map((source) =>
-    measureImport(
-      wanted,
-      source,
-      routes.filter((route) => route.source === source),
-      shared,
-    ),
-  );
+  const bySource = groupBy(routes, ({ source }) => source);
+  bySource.delete(undefined);
+  const shared = { ...scope, steps: bySource.size };
+  const loads = [...bySource].map(([source, own]) => measureImport(wanted, source as Server, own, shared));
   return (await Promise.all(loads)).flat();
 }
 
@@ -264,14 +259,9 @@ async function growthBy(
   scope: Scope,
 ): Promise<number> {
   let growth = 0;
-  for (const database of new Set(entries.map(({ db }) => db))) {
-    const own = entries.filter(({ db }) => db === database);
-    const present = await presentSizes(
-      target,
-      database,
-      own.map(({ key }) => key),
-      scope,
-    );
+  for (const [database, own] of groupBy(entries, ({ db }) => db)) {
+    const keys = own.map(({ key }) => key);
+    const present = await presentSizes(target, database, keys, scope);
     for (const [index, { bytes }] of own.entries()) {
       const presentBytes = present[index] ?? 0;
       if (bytes > presentBytes * sameSizeFactor) growth += bytes - presentBytes;

@@ -1,6 +1,7 @@
 /** Lists the commands without which a plan would stop halfway, and refuses it if a node denies one. Pure. */
 
 import type { Topology } from '../../cluster/topology.ts';
+import { groupBy } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Right } from '../../plan/steps/step-kind.ts';
@@ -83,14 +84,8 @@ export const rightsRule: Rule = {
   code: 'auth',
   judge({ denials }) {
     const needed = denials.filter(({ onlyFor }) => onlyFor === undefined);
-    const objections = needed.map(({ node, why }) => {
-      const alike = needed.filter((other) => other.node === node && other.why === why);
-      return objectionTo(
-        node,
-        why,
-        alike.map(({ command }) => command),
-      );
-    });
+    const alike = groupBy(needed, ({ node, why }) => `${node} ${why}`);
+    const objections = [...alike.values()].map(objectionTo);
     return [...objections, ...denials.flatMap(({ onlyFor }) => (onlyFor ? without(onlyFor, denials) : []))];
   },
 };
@@ -116,7 +111,9 @@ function namesOf(commands: readonly string[]): string {
   return commands.map((command) => command.toUpperCase().replace('|', ' ')).join(', ');
 }
 
-function objectionTo(node: string, why: Denial['why'], commands: readonly string[]): Objection {
+function objectionTo(denials: readonly [Denial, ...Denial[]]): Objection {
+  const [{ node, why }] = denials;
+  const commands = denials.map(({ command }) => command);
   const names = namesOf(commands);
   switch (why) {
     case 'command':

@@ -4,6 +4,7 @@ import { isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { groupBy } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { MemoryEstimate } from '../../plan/reports.ts';
 import {
@@ -20,11 +21,11 @@ import {
 export const roomRule: Rule = {
   name: 'room',
   holds: 'The keys fit under maxmemory.',
-  judge: (facts) => forEach([...byTarget(facts)], ([target, flows]) => judgeRoom(target, flows, facts)),
+  judge: (facts) => forEach(byTarget(facts), ([target, flows]) => judgeRoom(target, flows, facts)),
 };
 
 export function estimateMemory(facts: Facts): MemoryEstimate[] {
-  return [...byTarget(facts)].map(([{ name, info }, flows]) => {
+  return byTarget(facts).map(([{ name, info }, flows]) => {
     const { usedBytes, limitBytes } = memoryOf(info);
     return {
       node: name,
@@ -73,10 +74,8 @@ export function mayEvict({ options, steps, cacheIds = [], shards = [] }: Plan, i
   return cacheIds.includes(id) || replaced.some(({ master }) => cacheIds.includes(master.id));
 }
 
-function byTarget({ flows }: Facts): Map<Server, Flow[]> {
-  const groups = new Map<Server, Flow[]>();
-  for (const flow of flows) groups.set(flow.target, [...(groups.get(flow.target) ?? []), flow]);
-  return groups;
+function byTarget({ flows }: Facts): [Server, Flow[]][] {
+  return [...groupBy(flows, ({ target }) => target)];
 }
 
 /** Keys that the node gives away are not deducted, since they may leave after the others have arrived. */

@@ -4,12 +4,8 @@ import { writeRefusalsOf } from '../../cluster/refused-writes.ts';
 import { describeRemedy, seedsOf } from '../../cluster/remedy.ts';
 import { nodeById, replicasOf } from '../../cluster/topology.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
-import {
-  brandedVersion,
-  dropsRefusedImports,
-  needsReplicasToWrite,
-  versionOf,
-} from '../../protocol/text/server-replies.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { brandedVersion, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
 import {
   type Facts,
   type Flow,
@@ -55,7 +51,11 @@ function judgeSource({ way, source, keys }: Flow, facts: Facts): Objection[] {
 
 /** True if the target of a move could lose its keys in an atomic migration. */
 export function mayDropImport({ step, target: { info } }: Route): boolean {
-  return step.kind === 'move-slots' && dropsRefusedImports(versionOf(info)) && needsReplicasToWrite(info);
+  return (
+    step.kind === 'move-slots' &&
+    hasBug(versionOf(info), 'drops-refused-imports') &&
+    needsReplicasToWrite(info)
+  );
 }
 
 function judgeImport(flow: Flow, { plan }: Facts): Objection[] {

@@ -6,6 +6,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { masterNow, shardsIn } from '../../plan/shards.ts';
 import { databasesOfStep } from '../../plan/steps/import-keys.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -42,9 +43,7 @@ export class Recount {
 
   /** The INFO of a node at the first call; undefined if it does not answer. */
   infoAt(node: Peer): Promise<InfoFields | undefined> {
-    const info = this.#infos.get(node.id) ?? askInfo(this.pool.at(node));
-    this.#infos.set(node.id, info);
-    return info;
+    return getOrAdd(this.#infos, node.id, () => askInfo(this.pool.at(node)));
   }
 
   /** Only needed after a failover or a shortfall. */

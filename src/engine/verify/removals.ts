@@ -1,7 +1,8 @@
 /** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
+
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { commandStats, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 
 export interface Removals {
   /** Keys that have expired or were evicted, and one for each call of a command that can remove a key. */
@@ -59,11 +60,12 @@ export function removalsBetween(before: InfoFields, after: InfoFields, reading: 
 /** False after a restart or CONFIG RESETSTAT, and if a reply lacks the statistics. */
 export function areContinuous(before: InfoFields, after: InfoFields): boolean {
   const calls = callsBetween(before, after);
+  const resetsIn = (info: InfoFields): number => commandStats(info).get('config|resetstat')?.calls ?? 0;
   return (
     before.get('run_id') === after.get('run_id') &&
     (calls.get('info') ?? 0) > 0 &&
     // Counts itself after it has cleared the statistics.
-    callsOf('cmdstat_config|resetstat', after) === callsOf('cmdstat_config|resetstat', before) &&
+    resetsIn(after) === resetsIn(before) &&
     [...calls.values()].every((count) => count > 0)
   );
 }
@@ -71,14 +73,11 @@ export function areContinuous(before: InfoFields, after: InfoFields): boolean {
 /** By command, without those that were not called. */
 export function callsBetween(before: InfoFields, after: InfoFields): Map<string, number> {
   const calls = new Map<string, number>();
-  for (const field of new Set([...before.keys(), ...after.keys()])) {
-    const [, name] = /^cmdstat_([^|]+)/.exec(field) ?? [];
-    const count = name === undefined ? 0 : callsOf(field, after) - callsOf(field, before);
-    if (name !== undefined && count !== 0) calls.set(name, (calls.get(name) ?? 0) + count);
+  const [former, now] = [commandStats(before), commandStats(after)];
+  for (const fullName of new Set([...former.keys(), ...now.keys()])) {
+    const [name = ''] = fullName.split('|');
+    const count = (now.get(fullName)?.calls ?? 0) - (former.get(fullName)?.calls ?? 0);
+    if (count !== 0) calls.set(name, (calls.get(name) ?? 0) + count);
   }
   return calls;
-}
-
-function callsOf(field: string, info: InfoFields): number {
-  return Number(/^calls=(\d+)/.exec(info.get(field) ?? '')?.[1] ?? 0);
 }

@@ -1,4 +1,5 @@
 /** Plans how a new, empty node joins a cluster. Pure. Source: redis-cli.c clusterManagerCommandAddNode. */
+
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -9,6 +10,7 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
@@ -92,7 +94,7 @@ export function refuseLibraries({ node, libraries }: Newcomer): void {
   if (libraries === 0) return;
   throw new TribError(
     'unsafe',
-    `[ERR] The new node already contains functions: ${nameOfNode(node)} has ${libraries} librar${libraries === 1 ? 'y' : 'ies'}.`,
+    `[ERR] The new node already contains functions: ${nameOfNode(node)} has ${counted(libraries, 'library', 'libraries')}.`,
     { hint: 'Use another node, or run FUNCTION FLUSH on this one if its functions are not needed.' },
   );
 }

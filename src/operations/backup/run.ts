@@ -24,7 +24,6 @@ import {
   serialiseNodes,
   slotsText,
 } from '../../plan/backup-manifest.ts';
-import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../../runtime/context.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
@@ -234,6 +233,6 @@ function coveredBy(shards: readonly ShardSource[]): SlotSet {
 
 function missingSlots(shards: readonly ShardSource[]): string {
   const covered = coveredBy(shards);
-  const missing = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !covered.has(slot));
+  const missing = [...covered.complement()];
   return formatRanges(rangesOf(missing), ',');
 }

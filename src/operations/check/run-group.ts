@@ -1,10 +1,11 @@
 /** Surveys a group of Sentinels and reports its problems. Changes nothing. */
 
+import { hasErrors } from '../../cluster/health.ts';
 import { delay } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { findGroupProblems, hasGroupErrors, mayPass } from '../../sentinel/health.ts';
+import { findGroupProblems, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { withWriteStates } from '../../survey/write-states.ts';
 
@@ -30,7 +31,7 @@ export async function* checkGroup(
       continue;
     }
     yield { type: 'group-checked', group, findings };
-    yield finishedWithoutMoves('check', !hasGroupErrors(findings), tookMs);
+    yield finishedWithoutMoves('check', !hasErrors(findings), tookMs);
     return;
   }
 }

@@ -5,7 +5,7 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { seedsOf } from '../../cluster/remedy.ts';
+import { argumentFor, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -20,7 +20,7 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { type MoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
 import { movesOff } from '../drain/plan.ts';
 
@@ -42,24 +42,19 @@ export function planDelNode(
   refuseLoss(topology, leaving, drain);
   const staying = othersThatAnswer(topology, leaving);
   const moves = drain ? movesOff(topology, leaving, room) : [];
-  return {
-    version: PLAN_VERSION,
-    operation: 'del-node',
-    seed: seedBeside(topology, leaving),
-    options,
-    steps: [
-      ...moves,
-      ...(moves.length === 0
-        ? []
-        : [{ kind: 'wait-agreement', nodes: staying.map(refTo), roles: false } as const]),
-      ...rehomingSteps(
-        topology,
-        leaving,
-        moves.map(({ target }) => target.id),
-      ),
-      ...leavingSteps(topology, leaving),
-    ],
-  };
+  const steps: Step[] = [
+    ...moves,
+    ...(moves.length === 0
+      ? []
+      : [{ kind: 'wait-agreement', nodes: staying.map(refTo), roles: false } as const]),
+    ...rehomingSteps(
+      topology,
+      leaving,
+      moves.map(({ target }) => target.id),
+    ),
+    ...leavingSteps(topology, leaving),
+  ];
+  return plainPlan('del-node', seedBeside(topology, leaving), steps, options);
 }
 
 /** A node that stays in the cluster, as the seed for resuming the plan. */
@@ -78,17 +73,12 @@ export function leavingSteps(topology: Topology, leaving: ClusterNode, ...newcom
     {
       kind: 'forget',
       id: leaving.id,
-      name: nameForLeaving(leaving),
+      name: argumentFor(leaving),
       nodes: [...others, ...newcomers].map(refTo),
     },
   ];
   if (leaving.view !== undefined) steps.push({ kind: 'reset', node: refTo(leaving) });
   return steps;
-}
-
-/** Nodes without an address are named by ID. */
-function nameForLeaving(node: ClusterNode): string {
-  return hasAddress(node) ? nameOfNode(node) : node.id;
 }
 
 export function othersThatAnswer(topology: Topology, leaving: ClusterNode): ClusterNode[] {
@@ -130,7 +120,7 @@ function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: reado
 
 /** Throws a TribError ("unsafe") if the node still has slots or keys. */
 export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMoved: boolean): void {
-  const name = nameForLeaving(leaving);
+  const name = argumentFor(leaving);
   if (leaving.slotCount > 0 && leaving.view === undefined) {
     throw new TribError(
       'unsafe',

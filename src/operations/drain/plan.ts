@@ -17,8 +17,8 @@ import { pickSlots } from '../../plan/pick-slots.ts';
 import {
   type MoveOptions,
   type MoveSlots,
-  PLAN_VERSION,
   type PlainPlan,
+  plainPlan,
   refTo,
   type Step,
 } from '../../plan/plan.ts';
@@ -48,18 +48,13 @@ export function planDrain(topology: Topology, { nodeId, options }: DrainRequest,
   const around = (allow: boolean): Step[] =>
     wouldFollow ? [{ kind: 'replica-migration', node: refTo(node), allow }] : [];
   const reachable = answeringNodes(topology);
-  return {
-    version: PLAN_VERSION,
-    operation: 'drain',
-    seed: topology.seed,
-    options,
-    steps: [
-      ...around(false),
-      ...moves,
-      ...around(true),
-      { kind: 'wait-agreement', nodes: reachable.map(refTo), roles: true },
-    ],
-  };
+  const steps: Step[] = [
+    ...around(false),
+    ...moves,
+    ...around(true),
+    { kind: 'wait-agreement', nodes: reachable.map(refTo), roles: true },
+  ];
+  return plainPlan('drain', topology.seed, steps, options);
 }
 
 /** Moves that leave a master without slots. Throws a TribError ("unsafe"). */

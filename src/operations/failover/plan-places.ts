@@ -1,4 +1,5 @@
 /** Plans the failovers that free a host or zone of its masters, or spread the masters again. Pure. */
+
 import { seedsOf } from '../../cluster/remedy.ts';
 import {
   type Choice,
@@ -17,7 +18,7 @@ import {
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
 /** `awayFrom`: a host, or the availability-zone of some nodes. */
 export type PlacementRequest = { readonly awayFrom: string } | { readonly spread: true };
@@ -55,14 +56,9 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
 /** One failover at a time: a master votes only once in each epoch. */
 function planOf(topology: Topology, promotions: readonly Promotion[]): PlainPlan {
   const nodes = answeringNodes(topology).map(refTo);
-  return {
-    version: PLAN_VERSION,
-    operation: 'failover',
-    seed: topology.seed,
-    options: defaultMoveOptions,
-    steps: promotions.flatMap(({ master, replica }): Step[] => [
-      { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' },
-      { kind: 'wait-agreement', nodes, roles: true },
-    ]),
-  };
+  const steps: Step[] = promotions.flatMap(({ master, replica }): Step[] => [
+    { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' },
+    { kind: 'wait-agreement', nodes, roles: true },
+  ]);
+  return plainPlan('failover', topology.seed, steps);
 }

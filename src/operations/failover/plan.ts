@@ -15,7 +15,7 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
 
 export interface FailoverRequest {
@@ -35,16 +35,11 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
     throw new TribError('unsafe', `${nameOfNode(master)} has no slots, so its replica cannot be promoted.`);
   }
   if (way === 'manual') refuseWithoutMaster(topology, replica, master);
-  return {
-    version: PLAN_VERSION,
-    operation: 'failover',
-    seed: topology.seed,
-    options: defaultMoveOptions,
-    steps: [
-      { kind: 'failover', replica: refTo(replica), master: refTo(master), way },
-      ...waitingSteps(topology, replica, master),
-    ],
-  };
+  const steps: Step[] = [
+    { kind: 'failover', replica: refTo(replica), master: refTo(master), way },
+    ...waitingSteps(topology, replica, master),
+  ];
+  return plainPlan('failover', topology.seed, steps);
 }
 
 /** Nodes that are cut off, or disagree for another reason, would never agree. A node ignores claims to slots that it imports. */

@@ -1,7 +1,7 @@
 /** Plans the promotion of a replica that Sentinels watch, and runs the plan. */
 
 import { runPlan } from '../../engine/run-plan.ts';
-import { defaultMoveOptions, type NodeRef, PLAN_VERSION, type Plan } from '../../plan/plan.ts';
+import { type NodeRef, plainPlan } from '../../plan/plan.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, parseAddress } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
@@ -59,13 +59,7 @@ export async function* failoverGroup(
   };
   const { host, port } = group.seed;
   const seed = { host, port };
-  const plan: Plan = {
-    version: PLAN_VERSION,
-    operation: 'failover',
-    seed,
-    options: defaultMoveOptions,
-    steps: [step],
-  };
+  const plan = plainPlan('failover', seed, [step]);
   // Run IDs end with their processes, and the Sentinels finish a failover themselves: there is nothing to resume.
   const finished = yield* runPlan(plan, { seed, nodes: [] }, { ...context, savePlan: undefined });
   if (finished.outcome === 'planned') {

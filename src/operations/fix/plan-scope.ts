@@ -5,7 +5,6 @@ import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
-import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 /** Slots that no master serves and no copy will: the repair assigns them anew. */
@@ -13,7 +12,7 @@ function slotsToAssign(topology: Topology): SlotSet {
   const kept = SlotSet.fromRanges(answeringMasters(topology).flatMap(({ slots }) => slots));
   for (const { decision, slots } of planRecovery(topology).outages)
     if ('heir' in decision) kept.addAll(slots);
-  return new SlotSet(Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter((slot) => !kept.has(slot)));
+  return kept.complement();
 }
 
 /**

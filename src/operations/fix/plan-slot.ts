@@ -12,6 +12,7 @@
  * Source of the cases: redis-cli.c clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage,
  * clusterManagerFixMultipleSlotOwners; how nodes treat claims: cluster.c clusterUpdateSlotsConfigWith.
  */
+
 import {
   answeringMasters,
   claimantsBySlot,
@@ -20,7 +21,9 @@ import {
   unreadablePair,
 } from '../../cluster/slot-facts.ts';
 import { type ClusterNode, nodeById, ownersSeenBy, type Topology } from '../../cluster/topology.ts';
-import { takesUnclaimedImports, versionFrom } from '../../protocol/text/server-replies.ts';
+import { getOrAdd } from '../../core/collections.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
 
 /** The open state of a slot on one node. */
 export interface OpenState {
@@ -66,11 +69,8 @@ export class Picture {
     this.#seen = new Map(this.masters.map((node) => [node.id, ownersSeenBy(node.view ?? { lines: [] })]));
     for (const node of this.masters) {
       for (const state of ['migrating', 'importing'] as const) {
-        for (const { slot, nodeId } of node[state]) {
-          const states = this.#open.get(slot) ?? [];
-          states.push({ node, state, otherId: nodeId });
-          this.#open.set(slot, states);
-        }
+        for (const { slot, nodeId } of node[state])
+          getOrAdd(this.#open, slot, () => []).push({ node, state, otherId: nodeId });
       }
     }
   }
@@ -209,7 +209,7 @@ function mayTakeSlot(
 ): boolean {
   if (state !== 'importing' || node.view === undefined) return false;
   const isNeeded = node === target && otherId === claimant?.id;
-  return !isNeeded && takesUnclaimedImports(versionFrom(node.view));
+  return !isNeeded && hasTrait(versionFrom(node.view), 'takes-unclaimed-imports');
 }
 
 /** True if the repair does not need an open state. States that are opened again need no closing first. */

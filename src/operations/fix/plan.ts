@@ -9,7 +9,8 @@ import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { answeringNodes, type ClusterNode, type Topology } from '../../cluster/topology.ts';
-import { type MoveOptions, PLAN_VERSION, type Plan, refTo, type Step } from '../../plan/plan.ts';
+import { getOrAdd } from '../../core/collections.ts';
+import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
 import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';
 import { rollBackSteps } from '../../plan/steps/roll-back.ts';
@@ -71,14 +72,8 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
 function planOf(topology: Topology, steps: readonly Step[], { options }: FixRequest, waits = true): Plan {
   const nodes = answeringNodes(topology).map(refTo);
   const wait: Step = { kind: 'wait-agreement', nodes, roles: false };
-  return {
-    version: PLAN_VERSION,
-    operation: 'fix',
-    seed: topology.seed,
-    // Atomic migration does not accept open slots.
-    options: { ...options, engine: 'migrate' },
-    steps: waits ? [...steps, wait] : [],
-  };
+  // Atomic migration does not accept open slots.
+  return plainPlan('fix', topology.seed, waits ? [...steps, wait] : [], { ...options, engine: 'migrate' });
 }
 
 function judgeAll(picture: Picture, slots: SlotSet): Verdict[] {
@@ -162,14 +157,10 @@ type Phase = (typeof phases)[number];
 class Groups {
   readonly #byPhase = new Map<Phase, Map<string, { readonly step: Step; readonly slots: number[] }>>();
 
-  /** `ids` identifies the step within its phase; `make` need not set the final slots. */
-  add(phase: Phase, slot: number, ids: readonly string[], make: () => Step): void {
-    const groups = this.#byPhase.get(phase) ?? new Map();
-    this.#byPhase.set(phase, groups);
-    const key = ids.join();
-    const group = groups.get(key) ?? { step: make(), slots: [] };
-    group.slots.push(slot);
-    groups.set(key, group);
+  /** `ids` identifies the step within its phase. `step` need not have the final slots. */
+  add(phase: Phase, slot: number, ids: readonly string[], step: Step): void {
+    const groups = getOrAdd(this.#byPhase, phase, () => new Map());
+    getOrAdd(groups, ids.join(), () => ({ step, slots: [] })).slots.push(slot);
   }
 
   steps(): Step[] {
@@ -188,40 +179,33 @@ function addSlot(groups: Groups, verdict: Verdict, emptied: ReadonlySet<ClusterN
   const towards = target === undefined ? undefined : refTo(target);
   const slots = rangesOf([slot]);
   for (const { node, state, otherId } of closes) {
-    groups.add('close', slot, [node.id, state, otherId], () => {
-      return { kind: 'close-slots', node: refTo(node), state, otherId, slots };
-    });
+    const step: Step = { kind: 'close-slots', node: refTo(node), state, otherId, slots };
+    groups.add('close', slot, [node.id, state, otherId], step);
   }
   for (const node of drops) {
-    groups.add('drop', slot, [node.id, owner.id, String(node === target)], () => {
-      return { kind: 'drop-claim', node: refTo(node), owner, slots, opens: node === target };
-    });
+    const step: Step = { kind: 'drop-claim', node: refTo(node), owner, slots, opens: node === target };
+    groups.add('drop', slot, [node.id, owner.id, String(node === target)], step);
   }
   if (takes) {
-    groups.add('take', slot, [owner.id, towards?.id ?? ''], () => {
-      return { kind: 'take-slots', node: owner, slots, target: towards };
-    });
+    const step: Step = { kind: 'take-slots', node: owner, slots, target: towards };
+    groups.add('take', slot, [owner.id, towards?.id ?? ''], step);
   } else if (towards !== undefined && opens && !drops.some(({ id }) => id === towards.id)) {
-    groups.add('open', slot, [owner.id, towards.id], () => {
-      return { kind: 'open-slots', source: owner, target: towards, slots };
-    });
+    const step: Step = { kind: 'open-slots', source: owner, target: towards, slots };
+    groups.add('open', slot, [owner.id, towards.id], step);
   }
   // Announce before any key moves: nodes that miss the owner of a slot refuse commands.
   if (strangers.length > 0) {
     const nodes = strangers.map(refTo);
-    groups.add('announce', slot, [owner.id, ...nodes.map(({ id }) => id)], () => {
-      return { kind: 'announce-slots', owner, slots, nodes };
-    });
+    const step: Step = { kind: 'announce-slots', owner, slots, nodes };
+    groups.add('announce', slot, [owner.id, ...nodes.map(({ id }) => id)], step);
   }
   if (towards !== undefined && emptied.has(verdict.owner)) return;
   const last = towards ?? owner;
   for (const node of gathers) {
-    groups.add(towards === undefined ? 'gather' : 'gather-last', slot, [node.id, last.id], () => {
-      return { kind: 'gather-keys', source: refTo(node), target: last, slots };
-    });
+    const step: Step = { kind: 'gather-keys', source: refTo(node), target: last, slots };
+    groups.add(towards === undefined ? 'gather' : 'gather-last', slot, [node.id, last.id], step);
   }
   if (towards === undefined) return;
-  groups.add('move', slot, [owner.id, towards.id], () => {
-    return { kind: 'move-slots', source: owner, target: towards, slots };
-  });
+  const step: Step = { kind: 'move-slots', source: owner, target: towards, slots };
+  groups.add('move', slot, [owner.id, towards.id], step);
 }

@@ -1,7 +1,8 @@
 /** Plans the import of keys from a server outside the cluster. Pure. */
+
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { type MoveOptions, PLAN_VERSION, type PlainPlan, refTo } from '../../plan/plan.ts';
+import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
 
@@ -29,24 +30,19 @@ export function planImport(
   const keys = databases.reduce((sum, { keys: count }) => sum + count, 0);
   const numbers = databases.map(({ database }) => database);
   const onlyFirst = numbers.every((database) => database === 0);
-  return {
-    version: PLAN_VERSION,
-    operation: 'import',
-    seed: topology.seed,
-    options,
-    steps:
-      keys === 0
-        ? []
-        : [
-            {
-              kind: 'import-keys',
-              source: { host, port },
-              sourceId,
-              masters,
-              copy,
-              keys,
-              ...(onlyFirst ? {} : { databases: fromDb === undefined ? numbers : { from: fromDb } }),
-            },
-          ],
-  };
+  const steps: Step[] =
+    keys === 0
+      ? []
+      : [
+          {
+            kind: 'import-keys',
+            source: { host, port },
+            sourceId,
+            masters,
+            copy,
+            keys,
+            ...(onlyFirst ? {} : { databases: fromDb === undefined ? numbers : { from: fromDb } }),
+          },
+        ];
+  return plainPlan('import', topology.seed, steps, options);
 }

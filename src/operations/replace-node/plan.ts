@@ -2,6 +2,7 @@
  * Plans how a new, empty node replaces another, which leaves. To replace a master with slots, the new node becomes
  * its replica and is promoted. Pure.
  */
+
 import {
   answeringNodes,
   type ClusterNode,
@@ -12,14 +13,7 @@ import {
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
-import {
-  defaultMoveOptions,
-  type NodeRef,
-  PLAN_VERSION,
-  type PlainPlan,
-  refTo,
-  type Step,
-} from '../../plan/plan.ts';
+import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { functionSteps, type Newcomer, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-node/plan.ts';
 
@@ -34,22 +28,17 @@ export function planReplaceNode(topology: Topology, newcomer: Newcomer, oldId: s
   const node = refTo(newcomer.node);
   const staying = [...othersThatAnswer(topology, old).map(refTo), node];
   const joining: Step = { kind: 'join', node, members };
-  return {
-    version: PLAN_VERSION,
-    operation: 'replace-node',
-    seed: seedBeside(topology, old),
-    options: defaultMoveOptions,
-    steps: [
-      ...(old.role === 'replica'
-        ? [joining, ...followingSteps(topology, old, node)]
-        : old.slotCount > 0
-          ? [joining, { kind: 'take-over', node, master: refTo(old) } as const]
-          : [...functionSteps(topology, newcomer), joining]),
-      { kind: 'wait-agreement', nodes: staying, roles: true },
-      ...(old.role === 'master' ? replicaSteps(topology, old, node) : []),
-      ...leavingSteps(topology, old, newcomer.node),
-    ],
-  };
+  const steps: Step[] = [
+    ...(old.role === 'replica'
+      ? [joining, ...followingSteps(topology, old, node)]
+      : old.slotCount > 0
+        ? [joining, { kind: 'take-over', node, master: refTo(old) } as const]
+        : [...functionSteps(topology, newcomer), joining]),
+    { kind: 'wait-agreement', nodes: staying, roles: true },
+    ...(old.role === 'master' ? replicaSteps(topology, old, node) : []),
+    ...leavingSteps(topology, old, newcomer.node),
+  ];
+  return plainPlan('replace-node', seedBeside(topology, old), steps);
 }
 
 /** The new replica synchronizes before the old one leaves. */

@@ -14,7 +14,7 @@ import {
 } from '../../cluster/restart-risks.ts';
 import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
 /** Throws a TribError ("unsafe") if the cluster has a problem, or the restart has a risk that was not accepted. */
 export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainPlan {
@@ -43,13 +43,7 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
       replicas: replicasOf(topology, node.id).map(refTo),
     }),
   );
-  return {
-    version: PLAN_VERSION,
-    operation: 'restart',
-    seed: topology.seed,
-    options: defaultMoveOptions,
-    steps: [...restarts, ...failBacks],
-  };
+  return plainPlan('restart', topology.seed, [...restarts, ...failBacks]);
 }
 
 function refuseUnsteady(topology: Topology): void {

@@ -3,7 +3,7 @@
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Selection } from '../../core/selection.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { defaultMoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
 
@@ -49,23 +49,11 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
       ? { allDatabases: 'selection', selection: chosen.selection }
       : allDatabases && { allDatabases }),
   });
-  return {
-    version: PLAN_VERSION,
-    operation: 'restore',
-    seed: topology.seed,
-    options: { ...defaultMoveOptions, replace: request.replace },
-    steps,
-  };
+  const options = { ...defaultMoveOptions, replace: request.replace };
+  return plainPlan('restore', topology.seed, steps, options);
 }
 
 function verifiedOnly(found: FoundFile, keys: number): VerifiedFile {
   const { file, bytes, sha256, modifiedMs, slots } = found;
-  return {
-    file,
-    bytes,
-    sha256,
-    modifiedMs,
-    keys,
-    ...(slots && { slots }),
-  };
+  return { file, bytes, sha256, modifiedMs, keys, ...(slots && { slots }) };
 }

@@ -1,7 +1,8 @@
 /** Plans the change of the node timeout on all nodes. Pure. Source: redis-cli.c clusterManagerCommandSetTimeout. */
+
 import { hasAddress, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { defaultMoveOptions, PLAN_VERSION, type PlainPlan, refTo } from '../../plan/plan.ts';
+import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
 export const shortestNodeTimeoutMs = 100;
 
@@ -17,11 +18,6 @@ export function planSetTimeout(topology: Topology, timeoutMs: number): PlainPlan
     );
   }
   const addressed = topology.nodes.filter(hasAddress);
-  return {
-    version: PLAN_VERSION,
-    operation: 'set-timeout',
-    seed: topology.seed,
-    options: defaultMoveOptions,
-    steps: addressed.map((node) => ({ kind: 'set-node-timeout', node: refTo(node), timeoutMs })),
-  };
+  const steps: Step[] = addressed.map((node) => ({ kind: 'set-node-timeout', node: refTo(node), timeoutMs }));
+  return plainPlan('set-timeout', topology.seed, steps);
 }

@@ -8,7 +8,7 @@ import { reasonOf } from '../../core/file-errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
-import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../plan/plan.ts';
+import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
@@ -34,13 +34,8 @@ export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
     const masters = slotHolders(topology).map(refTo);
     const request = { ...options, target: masters.map(({ address }) => address), scope: new Scope(options) };
     const step = await withEnds(request, context, (ends) => planSync(options, masters, ends, context));
-    const plan: Plan = {
-      version: PLAN_VERSION,
-      operation: 'sync',
-      seed: topology.seed,
-      options: { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond },
-      steps: [step],
-    };
+    const moving = { ...defaultMoveOptions, replace: true, keysPerSecond: options.keysPerSecond };
+    const plan = plainPlan('sync', topology.seed, [step], moving);
     // The checkpoint takes the place of a saved plan.
     yield* withResultLast(runPlan(plan, topology, { ...context, savePlan: undefined }));
   });

@@ -1,10 +1,11 @@
 /** Finds the differences between a layout and a cluster. Pure. */
 
 import { type Layout, type LayoutNode, placementWarnings } from '../../cluster/layout.ts';
-import { type ClusterNode, nameOfId, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { nameOfId, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { balance } from '../../plan/balance.ts';
+import { refTo } from '../../plan/plan.ts';
 import type { Comparison, Difference, DifferenceKind } from '../../plan/reports.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type Found, type Roster, rosterOf, wantedMasterOf } from './plan-roster.ts';
 
 /** Tolerated deviation from a master's share, in percent: the default threshold of rebalance. */
@@ -80,11 +81,7 @@ function slotDifferences(roster: Roster): Difference[] {
     .filter(({ node, before, after }) => before !== after && listed.has(node.id))
     .map(({ node, before, after }) => ({
       kind: 'slots',
-      node: addressOf(node),
+      node: refTo(node).address,
       message: `${nameOfNode(node)} has ${before} slots; its weight requires ${after}.`,
     }));
-}
-
-function addressOf({ address: { host, port } }: ClusterNode): Address {
-  return { host, port };
 }

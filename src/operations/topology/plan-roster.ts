@@ -107,7 +107,7 @@ function presentOf(
   node: LayoutNode,
   layout: Layout,
   { cluster }: Found,
-  nodeOf: Roster['nodeOf'] = () => undefined,
+  nodeOf: Roster['nodeOf'],
 ): Present | undefined {
   const own = nodeOf(node);
   if (own === undefined || cluster === undefined || nodeById(cluster, own.id) === undefined) return undefined;

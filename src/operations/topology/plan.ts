@@ -2,6 +2,7 @@
  * Plans how a cluster reaches a layout: new nodes join, replicas are promoted where masters change, slots move,
  * replicas get their masters, and unwanted nodes leave. Pure.
  */
+
 import { isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
 import {
   answeringNodes,
@@ -16,8 +17,8 @@ import { refuseTransfers } from '../../plan/obstacles.ts';
 import {
   type MoveOptions,
   type NodeRef,
-  PLAN_VERSION,
   type PlainPlan,
+  plainPlan,
   refTo,
   type Step,
 } from '../../plan/plan.ts';
@@ -81,13 +82,8 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
       joining.map(({ node }) => node),
     ),
   ];
-  return {
-    version: PLAN_VERSION,
-    operation: 'topology',
-    seed: seedOf(request.layout, roster, cluster),
-    options: request.options,
-    steps: work.flatMap((steps) => (steps.length === 0 ? [] : [...steps, waitForAll(true)])),
-  };
+  const steps: Step[] = work.flatMap((steps) => (steps.length === 0 ? [] : [...steps, waitForAll(true)]));
+  return plainPlan('topology', seedOf(request.layout, roster, cluster), steps, request.options);
 }
 
 /** Throws a TribError ("connect") if a node of the layout does not answer. */

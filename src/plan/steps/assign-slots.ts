@@ -1,7 +1,9 @@
 /** Plans the step that assigns unassigned slots to a node. */
+
 import * as v from 'valibot';
-import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
-import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { slotOwners } from '../../cluster/topology.ts';
+import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { belongToOthers } from './move-slots.ts';
 import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface AssignSlots {
@@ -22,9 +24,7 @@ export const assignSlotsKind: StepKind<AssignSlots> = {
     const taken = [...SlotSet.fromRanges(slots)].filter(
       (slot) => ![undefined, node.id, through?.id].includes(owners[slot]?.id),
     );
-    if (taken.length === 0) return [];
-    const names = new Set(taken.flatMap((slot) => owners[slot] ?? []).map(nameOfNode));
-    return [`Slots ${formatRanges(rangesOf(taken), ',')} belong to ${[...names].join(', ')} now.`];
+    return belongToOthers(taken, owners);
   },
   rights: (step) => on(holdersOf(step), 'cluster|addslots'),
   routes: none,

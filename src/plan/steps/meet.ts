@@ -1,5 +1,7 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
+
 import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { onlyWaits } from './waits.ts';
 
 /** Connects every node with every other. */
 export interface Meet {
@@ -30,13 +32,5 @@ export const waitJoinedKind: StepKind<WaitJoined> = {
   schema: ({ nodes }) => ({ nodes }),
   describe: ({ nodes }) => `wait until all ${nodes.length} nodes know each other`,
   needs: ({ nodes }) => nodes,
-  whyNot: () => [],
-  rights: none,
-  routes: none,
-  changes: none,
-  discards: none,
-  predict: none,
-  isDone: notShown,
-  runs: 'together',
-  isAuxiliary: true,
+  ...onlyWaits,
 };

@@ -1,7 +1,9 @@
 /** Plans the step that moves slots with their keys between two masters. */
+
 import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { notMaster } from './open-slots.ts';
 import { type NodeRef, nameOfRef, none, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
 export interface MoveSlots {
@@ -37,13 +39,7 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
       const owner = owners[slot]?.id;
       return owner !== source.id && owner !== target.id;
     });
-    const reasons =
-      foreign.length === 0
-        ? []
-        : [`Slots ${formatRanges(rangesOf(foreign), ',')} belong to ${ownersOf(foreign, owners)} now.`];
-    const taker = nodeById(topology, target.id);
-    if (taker?.role === 'replica') reasons.push(`${nameOfNode(taker)} is no longer a master.`);
-    return reasons;
+    return [...belongToOthers(foreign, owners), ...notMaster(nodeById(topology, target.id))];
   },
   rights: none,
   routes: ({ source, target }) => [{ way: 'either engine', source, target }],
@@ -75,10 +71,12 @@ function ownsAll({ target, slots }: MoveSlots, topology: Topology): boolean {
   return [...SlotSet.fromRanges(slots)].every((slot) => owned.has(slot));
 }
 
-function ownersOf(slots: readonly number[], owners: readonly (ClusterNode | undefined)[]): string {
-  const names = slots.map((slot) => {
-    const owner = owners[slot];
-    return owner === undefined ? 'no master' : nameOfNode(owner);
-  });
-  return [...new Set(names)].join(', ');
+/** A reason that names the present owners of slots; none if there are no slots. */
+export function belongToOthers(
+  slots: readonly number[],
+  owners: readonly (ClusterNode | undefined)[],
+): string[] {
+  if (slots.length === 0) return [];
+  const names = slots.map((slot) => (owners[slot] === undefined ? 'no master' : nameOfNode(owners[slot])));
+  return [`Slots ${formatRanges(rangesOf(slots), ',')} belong to ${[...new Set(names)].join(', ')} now.`];
 }

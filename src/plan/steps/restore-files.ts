@@ -2,6 +2,7 @@
 
 import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import {
   describeSelection,
@@ -64,7 +65,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   describe: ({ files, masters, selection = {} }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
     const place = Object.keys(selection).length === 0 ? 'of' : 'from';
-    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${files.length} ${files.length === 1 ? 'file' : 'files'} to ${masters.length} masters`;
+    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${masters.length} masters`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],

@@ -3,9 +3,11 @@
 import * as v from 'valibot';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slot-facts.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
-import { takesUnclaimedImports, versionFrom } from '../../protocol/text/server-replies.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
 import { notMaster } from './open-slots.ts';
 import { type NodeRef, nameOfRef, none, on, refTo, type StepKind, slotsAreSettled } from './step-kind.ts';
 
@@ -63,13 +65,12 @@ export function rollBackSteps(topology: Topology, leave: SlotSet | undefined): R
       leave?.has(slot)
     )
       continue;
-    const pair = pairs.get(holder.id + owner.id) ?? {
+    const pair = getOrAdd(pairs, holder.id + owner.id, () => ({
       source: refTo(holder),
       target: refTo(owner),
       slots: [],
-    };
+    }));
     pair.slots.push(slot);
-    pairs.set(holder.id + owner.id, pair);
   }
   return [...pairs.values()].map((pair) => ({
     kind: 'roll-back',
@@ -84,7 +85,8 @@ function bystanderOf(
   masters: readonly ClusterNode[],
 ): Pick<RollBack, 'bystanderId'> {
   const ends = masters.filter(({ id }) => id === source.id || id === target.id);
-  if (!ends.some(({ view }) => view !== undefined && takesUnclaimedImports(versionFrom(view)))) return {};
+  if (!ends.some(({ view }) => view !== undefined && hasTrait(versionFrom(view), 'takes-unclaimed-imports')))
+    return {};
   const bystander = masters.find((node) => !ends.includes(node));
   if (bystander !== undefined) return { bystanderId: bystander.id };
   throw new TribError(

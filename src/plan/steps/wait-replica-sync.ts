@@ -1,5 +1,7 @@
 /** Plans the step that waits until a replica is synchronized with its master. */
-import { type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
+
+import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
+import { onlyWaits } from './waits.ts';
 
 export interface WaitReplicaSync {
   readonly kind: 'wait-replica-sync';
@@ -12,15 +14,7 @@ export const waitReplicaSyncKind: StepKind<WaitReplicaSync> = {
   describe: ({ replica, master }) =>
     `wait until ${nameOfRef(replica)} has all data of its master ${nameOfRef(master)}`,
   needs: ({ replica, master }) => [replica, master],
-  whyNot: () => [],
-  rights: none,
-  routes: none,
-  changes: none,
-  discards: none,
-  predict: none,
-  isDone: notShown,
-  runs: 'together',
-  isAuxiliary: true,
+  ...onlyWaits,
   follow(step, masterNow) {
     const master = masterNow(step.master);
     return master.id === step.replica.id ? undefined : { ...step, master };

@@ -15,34 +15,31 @@ export interface WaitServing {
   readonly nodes: readonly NodeRef[];
 }
 
+/** What the kinds that only wait have in common: they need no rights, and change nothing. */
+export const onlyWaits = {
+  whyNot: none,
+  rights: none,
+  routes: none,
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'together',
+  isAuxiliary: true,
+} as const;
+
 export const waitAgreementKind: StepKind<WaitAgreement> = {
   schema: ({ nodes, flag }) => ({ nodes, roles: flag }),
   describe: ({ nodes, roles }) =>
     `wait until all ${nodes.length} nodes agree about slots${roles ? ' and replicas' : ''}`,
   // Nodes that have left need not agree.
   needs: () => [],
-  whyNot: () => [],
-  rights: none,
-  routes: none,
-  changes: none,
-  discards: none,
-  predict: none,
-  isDone: notShown,
-  runs: 'together',
-  isAuxiliary: true,
+  ...onlyWaits,
 };
 
 export const waitServingKind: StepKind<WaitServing> = {
   schema: ({ nodes }) => ({ nodes }),
   describe: () => 'wait until every master serves clients and every replica is connected',
   needs: ({ nodes }) => nodes,
-  whyNot: () => [],
-  rights: none,
-  routes: none,
-  changes: none,
-  discards: none,
-  predict: none,
-  isDone: notShown,
-  runs: 'together',
-  isAuxiliary: true,
+  ...onlyWaits,
 };

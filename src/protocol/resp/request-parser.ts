@@ -87,14 +87,6 @@ export class RequestParser {
     return this.#bytes.latin1Slice(this.#at, Math.min(this.#end, this.#at + limit));
   }
 
-  /** Removes and returns the pending bytes, when the stream continues in another format, such as a replica's RDB. */
-  takePending(): Buffer {
-    this.#plain.discard();
-    const rest = Buffer.from(this.#bytes.subarray(this.#at, this.#end));
-    this.#at = this.#end;
-    return rest;
-  }
-
   /** Adds input. The caller must not reuse `chunk` until it calls `keep`, or `next` returns undefined. */
   feed(chunk: Buffer): void {
     this.#fed += chunk.length;

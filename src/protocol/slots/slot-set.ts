@@ -95,6 +95,11 @@ export class SlotSet implements Iterable<number> {
     }
   }
 
+  /** The slots that are not in the set. */
+  complement(): SlotSet {
+    return SlotSet.fromBitmap(this.bitmap.map((byte) => ~byte));
+  }
+
   /** Adds the slots of `other`. */
   addAll(other: SlotSet): void {
     for (let index = 0; index < SLOT_BITMAP_BYTES; index++) {

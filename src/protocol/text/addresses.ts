@@ -4,6 +4,7 @@
  * around an address, which occur in lists that were saved to a file.
  * Source: redis-cli's parseClusterNodeAddress; the redis URI scheme of IANA.
  */
+import { compareTexts } from '../../core/compare-texts.ts';
 import { TribError } from '../../core/errors.ts';
 
 /** The client address of a node. IPv6 hosts have no brackets. */
@@ -44,6 +45,11 @@ export function formatAddress({ host, port }: Address): string {
 
 export function sameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && a.host === b.host;
+}
+
+/** Sorts by host, then by port. */
+export function byAddress(a: { readonly address: Address }, b: { readonly address: Address }): number {
+  return compareTexts(a.address.host, b.address.host) || a.address.port - b.address.port;
 }
 
 /** True for 127.0.0.0/8, ::1 and localhost. */

@@ -54,12 +54,32 @@ export function infoModules(text: string): string[] {
   return Array.from(text.matchAll(/^module:name=([^,\s]+)/gm), ([, name = '']) => name);
 }
 
-/** The calls that have not failed, by the name in the statistics: "set", "config|set". */
-export function infoCalls(fields: InfoFields): Map<string, number> {
-  const calls = new Map<string, number>();
+/** The statistics of one command since the start of the server, or CONFIG RESETSTAT. */
+export interface CommandStats {
+  /** Includes the failed ones, but not the rejected ones, which were never executed. */
+  readonly calls: number;
+  readonly failed: number;
+  readonly rejected: number;
+  readonly usec: number;
+}
+
+/** From INFO commandstats, by the name there: "set", "config|set". */
+export function commandStats(fields: InfoFields): Map<string, CommandStats> {
+  const stats = new Map<string, CommandStats>();
   for (const [field, text] of fields) {
-    const count = (name: string): number => Number(new RegExp(`\\b${name}=(\\d+)`).exec(text)?.[1] ?? 0);
-    if (field.startsWith('cmdstat_')) calls.set(field.slice(8), count('calls') - count('failed_calls'));
+    if (!field.startsWith('cmdstat_')) continue;
+    const count = (pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 0);
+    stats.set(field.slice('cmdstat_'.length), {
+      calls: count(/^calls=(\d+)/),
+      failed: count(/,failed_calls=(\d+)/),
+      rejected: count(/,rejected_calls=(\d+)/),
+      usec: count(/,usec=(\d+)/),
+    });
   }
-  return calls;
+  return stats;
+}
+
+/** The calls that have not failed, by the name in the statistics. */
+export function infoCalls(fields: InfoFields): Map<string, number> {
+  return new Map(Array.from(commandStats(fields), ([name, { calls, failed }]) => [name, calls - failed]));
 }

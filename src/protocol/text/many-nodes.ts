@@ -2,6 +2,7 @@
  * Parses the replies to CLUSTER NODES of all nodes of a cluster. 1000 nodes send 150 MB, but a line about a node is the
  * same in most of them, apart from ping times and the flag "myself". Such lines are compared as bytes and parsed once.
  */
+import { getOrAdd } from '../../core/collections.ts';
 import { type NodeLine, parseNodeLine, parseNodes } from './nodes.ts';
 
 export interface ParsedNodes {
@@ -70,9 +71,7 @@ export class NodesParser {
   }
 
   #kindOf(differences: string): object {
-    const kind = this.#kinds.get(differences) ?? {};
-    this.#kinds.set(differences, kind);
-    return kind;
+    return getOrAdd(this.#kinds, differences, () => ({}));
   }
 }
 

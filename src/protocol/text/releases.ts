@@ -9,20 +9,60 @@ export interface ServerVersion {
   readonly minor: number;
 }
 
-/** server-replies.ts explains each trait and bug. */
 type Trait =
+  /**
+   * A node that takes ownership of a slot broadcasts it at once (cluster.c clusterCommand, clusterBroadcastPong). On
+   * Redis 6.0, other nodes only learn it from its next PING, up to a second later.
+   */
   | 'announces-taken-slots'
   | 'atomic-migration'
+  /**
+   * Since 7.2, a node that executed CLUSTER FORGET adds the forgotten node to every packet for 60 s, so that all other
+   * nodes forget it too (cluster_legacy.c writePingExtensions). Observed on Redis 8.0, Valkey 8.1 and 9.1.
+   */
   | 'gossips-forgotten-nodes'
+  /**
+   * COUNTKEYSINSLOT, GETKEYSINSLOT and SCAN leave out slots that the node neither owns nor imports. Observed on Redis 8.6
+   * and 8.8, and assumed for every Redis with atomic migration.
+   */
   | 'hides-unowned-keys'
+  /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
   | 'info-sections'
   | 'names-slot-counters'
+  /** CLIENT PAUSE with WRITE: Redis 6.2. */
   | 'pauses-writes'
   | 'replicates-setslot'
-  | 'takes-unclaimed-imports';
+  /**
+   * Since Valkey 8, a master that imports a slot takes ownership as soon as a packet of the source node does not claim
+   * the slot. Its new epoch then wins against the real owner, which deletes its keys (valkey cluster_legacy.c
+   * clusterUpdateSlotsConfigWith).
+   */
+  | 'takes-unclaimed-imports'
+  /**
+   * Both brands use extension 4 of a PING: Redis for a secret (cluster_legacy.h CLUSTERMSG_EXT_TYPE_INTERNALSECRET),
+   * Valkey for the IPv4 address in redirections (CLUSTERMSG_EXT_TYPE_CLIENT_IPV4).
+   */
+  | 'uses-extension-4';
 
 /** Known bugs that trib works around. A later release is assumed to have a bug until its row says that it is fixed. */
-type Bug = 'doubts-slot-owners' | 'drops-refused-imports' | 'hands-over-only-writes' | 'keeps-foreign-offset';
+type Bug =
+  /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
+  | 'doubts-slot-owners'
+  /**
+   * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
+   * anyway. Observed on Redis 8.8, and assumed for every Redis with atomic migration. Valkey fails the migration.
+   */
+  | 'drops-refused-imports'
+  /**
+   * Before 6.2, a manual failover does not start if the master has never written anything (cluster.c, mf_master_offset
+   * 0).
+   */
+  | 'hands-over-only-writes'
+  /**
+   * A replica that was moved to another shard reports the offset of its former master until it is synchronised. Valkey 8
+   * reports 0 (valkey replication.c, replicationSetPrimary). Observed on Redis 7.0 and 8.0.
+   */
+  | 'keeps-foreign-offset';
 
 interface Release {
   readonly since: readonly [major: number, minor: number];
@@ -58,7 +98,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       fixes: ['doubts-slot-owners'],
     },
     { since: [7, 4], rdb: 12, tested: true },
-    { since: [8, 0], rdb: 12, tested: true },
+    { since: [8, 0], rdb: 12, tested: true, adds: ['uses-extension-4'] },
     {
       since: [8, 4],
       rdb: 12,
@@ -81,7 +121,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       adds: ['replicates-setslot', 'takes-unclaimed-imports'],
       fixes: ['keeps-foreign-offset'],
     },
-    { since: [8, 1], rdb: 11, tested: true },
+    { since: [8, 1], rdb: 11, tested: true, adds: ['uses-extension-4'] },
     { since: [9, 0], rdb: 80, adds: ['atomic-migration'] },
     { since: [9, 1], rdb: 80, tested: true },
   ],

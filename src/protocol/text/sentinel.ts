@@ -2,20 +2,16 @@
  * Parses the replies of SENTINEL MASTERS, SENTINELS and REPLICAS: a list of field names and values for each instance.
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel.
  */
+
 import type { Address } from './addresses.ts';
+import { fieldsOf } from './fields.ts';
 
 /** Values by field name. */
 export type InstanceFields = ReadonlyMap<string, string>;
 
 /** Returns an empty list for an error reply. */
 export function parseInstances(reply: unknown): InstanceFields[] {
-  if (!Array.isArray(reply)) return [];
-  return reply.map((words: unknown) => {
-    const fields = new Map<string, string>();
-    if (!Array.isArray(words)) return fields;
-    for (let at = 0; at + 1 < words.length; at += 2) fields.set(String(words[at]), String(words[at + 1]));
-    return fields;
-  });
+  return Array.isArray(reply) ? reply.map(fieldsOf) : [];
 }
 
 export function instanceAddress(fields: InstanceFields): Address {

@@ -1,9 +1,9 @@
 /**
- * Recognises error replies and versions of servers, and explains the traits and bugs in releases.ts. Each entry names its
- * source in Redis or Valkey. test/protocol/text/server-replies.test.ts compares them with real servers.
+ * Recognises error replies and versions of servers. Each entry names its source in Redis or Valkey.
+ * test/protocol/text/server-replies.test.ts compares them with real servers.
  */
 import type { InfoFields } from './info.ts';
-import { hasBug, hasTrait, type ServerVersion } from './releases.ts';
+import { hasTrait, type ServerVersion } from './releases.ts';
 
 // Errors of any command, identified by their code (server.c createSharedObjects).
 
@@ -199,76 +199,9 @@ export function replicatesSetSlot(info: InfoFields): boolean {
   return hasTrait(versionOf(info), 'replicates-setslot') || isBundledNode(info);
 }
 
-/**
- * A replica that was moved to another shard reports the offset of its former master until it is synchronised. Valkey 8
- * reports 0 (valkey replication.c, replicationSetPrimary). Observed on Redis 7.0 and 8.0.
- */
-export function keepsForeignOffset(version: ServerVersion): boolean {
-  return hasBug(version, 'keeps-foreign-offset');
-}
-
-/**
- * Since 7.2, a node that executed CLUSTER FORGET adds the forgotten node to every packet for 60 s, so that all other
- * nodes forget it too (cluster_legacy.c writePingExtensions). Observed on Redis 8.0, Valkey 8.1 and 9.1.
- */
-export function gossipsForgottenNodes(version: ServerVersion): boolean {
-  return hasTrait(version, 'gossips-forgotten-nodes');
-}
-
-/**
- * Before 6.2, a manual failover does not start if the master has never written anything (cluster.c, mf_master_offset
- * 0).
- */
-export function handsOverOnlyWrites(version: ServerVersion): boolean {
-  return hasBug(version, 'hands-over-only-writes');
-}
-
-/**
- * Since Valkey 8, a master that imports a slot takes ownership as soon as a packet of the source node does not claim
- * the slot. Its new epoch then wins against the real owner, which deletes its keys (valkey cluster_legacy.c
- * clusterUpdateSlotsConfigWith).
- */
-export function takesUnclaimedImports(version: ServerVersion): boolean {
-  return hasTrait(version, 'takes-unclaimed-imports');
-}
-
-/**
- * A node that takes ownership of a slot broadcasts it at once (cluster.c clusterCommand, clusterBroadcastPong). On
- * Redis 6.0, other nodes only learn it from its next PING, up to a second later.
- */
-export function announcesTakenSlots(version: ServerVersion): boolean {
-  return hasTrait(version, 'announces-taken-slots');
-}
-
-/** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
-export function hasStaleClaims(version: ServerVersion): boolean {
-  return hasBug(version, 'doubts-slot-owners');
-}
-
-/**
- * COUNTKEYSINSLOT, GETKEYSINSLOT and SCAN leave out slots that the node neither owns nor imports. Observed on Redis 8.6
- * and 8.8, and assumed for every Redis with atomic migration.
- */
-export function hidesUnownedKeys(version: ServerVersion): boolean {
-  return hasTrait(version, 'hides-unowned-keys');
-}
-
-/**
- * The target of an atomic migration drops the writes that it refuses, as for min-replicas-to-write, and takes the slots
- * anyway. Observed on Redis 8.8, and assumed for every Redis with atomic migration. Valkey fails the migration.
- */
-export function dropsRefusedImports(version: ServerVersion): boolean {
-  return hasBug(version, 'drops-refused-imports');
-}
-
 /** INFO has this field only while min-replicas-to-write is in force. */
 export function needsReplicasToWrite(info: InfoFields): boolean {
   return info.has('min_slaves_good_slaves');
-}
-
-/** CLIENT PAUSE with WRITE: Redis 6.2. */
-export function pausesWritesAlone(version: ServerVersion): boolean {
-  return hasTrait(version, 'pauses-writes');
 }
 
 /** CLUSTER CANCELSLOTMIGRATIONS after the last migration has ended, and perhaps made its source a replica. */
@@ -279,11 +212,6 @@ export function hasNothingToCancel(message: string): boolean {
 /** A reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
 export function hasNoGoodReplica(message: string): boolean {
   return message.startsWith('NOGOODSLAVE');
-}
-
-/** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
-export function takesInfoSections(version: ServerVersion): boolean {
-  return hasTrait(version, 'info-sections');
 }
 
 /** The command that lists atomic slot migrations. */

@@ -3,7 +3,9 @@
  * STATUS of Redis 8.4 and newer.
  * Source: valkey cluster_migrateslots.c clusterCommandGetSlotMigrations, https://redis.io/commands/cluster-migration.
  */
+
 import type { SlotRange } from '../slots/slot-set.ts';
+import { fieldsOf } from './fields.ts';
 import { type InfoFields, infoNumber } from './info.ts';
 import { hasTrait } from './releases.ts';
 import { migrationLists, type ServerVersion } from './server-replies.ts';
@@ -83,7 +85,8 @@ export function keysToTrim(clusterInfo: InfoFields): number | undefined {
 
 /** Throws a TypeError if the reply has an unknown format. */
 export function parseMigrations(brand: ServerVersion['brand'], reply: unknown): SlotMigration[] {
-  const entries = entriesOf(reply);
+  if (!Array.isArray(reply) || !reply.every(Array.isArray)) throw new TypeError('not a list of migrations');
+  const entries = reply.map(fieldsOf);
   // Replicas list the imports of their master without source and target.
   return brand === 'valkey'
     ? entries.filter((entry) => entry.has('source_node')).map(fromValkey)
@@ -132,18 +135,6 @@ function redisProgress(entry: Entry): SlotMigration['progress'] {
 }
 
 type Entry = ReadonlyMap<string, string>;
-
-/** Converts an array of arrays of alternating names and values. */
-function entriesOf(reply: unknown): Entry[] {
-  if (!Array.isArray(reply)) throw new TypeError('not a list of migrations');
-  return reply.map((fields: unknown) => {
-    const entry = new Map<string, string>();
-    if (!Array.isArray(fields)) throw new TypeError('not a list of migrations');
-    for (let at = 0; at + 1 < fields.length; at += 2)
-      entry.set(String(fields[at]), String(fields[at + 1] ?? ''));
-    return entry;
-  });
-}
 
 /** Parses "0-9 20-29". A single slot may lack its end. */
 function rangesIn(text = ''): SlotRange[] {

@@ -1,6 +1,8 @@
 /** Keeps one guard for each master that receives keys during a plan. */
+
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { type GuardOptions, TargetGuard } from './target-guard.ts';
 
 export class Guards {
@@ -14,10 +16,7 @@ export class Guards {
   }
 
   of(target: Peer): TargetGuard {
-    const { id } = target;
-    const guard = this.#guards.get(id) ?? new TargetGuard(target, this.#pool, this.#options);
-    this.#guards.set(id, guard);
-    return guard;
+    return getOrAdd(this.#guards, target.id, () => new TargetGuard(target, this.#pool, this.#options));
   }
 
   get all(): TargetGuard[] {

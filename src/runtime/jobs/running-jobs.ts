@@ -8,6 +8,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
 import type { Clock } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { systemRandom } from '../../core/random.ts';
 import {
@@ -65,20 +66,11 @@ function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promi
 }
 
 /** 0 if the node does not answer. */
-function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
-  return new Promise((resolve) => {
-    // Connecting to an unreachable node can take longer than the timeout of the command.
-    const timer = clock.after(answerTimeoutMs, () => resolve(0));
-    pool
-      .at(node)
-      .call(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs })
-      .then((reply) => (Array.isArray(reply) ? Number(reply[1]) || 0 : 0))
-      .catch(ifFailed(0))
-      .then((count) => {
-        timer.cancel();
-        resolve(count);
-      });
-  });
+async function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
+  const asking = pool.at(node).call(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs });
+  // Connecting to an unreachable node can take longer than the timeout of the command.
+  const reply = await within(clock, answerTimeoutMs, asking.catch(ifFailed(null)));
+  return Array.isArray(reply) ? Number(reply[1]) || 0 : 0;
 }
 
 /** The answers of `count` jobs, or of those that answer in time. Throws a TribError. */

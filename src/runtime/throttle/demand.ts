@@ -1,5 +1,7 @@
 /** Computes from INFO commandstats how much of a master's time trib and other clients have used. Pure. */
+
 import type { InfoFields } from '../../protocol/text/info.ts';
+import { type CommandStats, commandStats } from '../../protocol/text/info.ts';
 
 /**
  * What trib sends for any job, what MIGRATE sends to its target, and the commands of replicas and of monitoring. The
@@ -32,14 +34,13 @@ export function usageBetween(
   after: InfoFields,
   own: { has(command: string): boolean },
 ): Usage {
-  const [ours, others] = [countersIn(''), countersIn('')];
-  for (const [field, text] of after) {
-    const earlier = before.get(field);
-    const [, command] = /^cmdstat_([^|]+)/.exec(field) ?? [];
-    if (text === earlier || command === undefined) continue;
-    const [now, former] = [countersIn(text), countersIn(earlier)];
+  const [ours, others] = [countersOf(undefined), countersOf(undefined)];
+  const earlier = commandStats(before);
+  for (const [name, stats] of commandStats(after)) {
+    const [command = ''] = name.split('|');
+    const [now, former] = [countersOf(stats), countersOf(earlier.get(name))];
     // CONFIG RESETSTAT or a restart sets the counters back.
-    const base = now.requests < former.requests ? countersIn('') : former;
+    const base = now.requests < former.requests ? countersOf(undefined) : former;
     const sum = notOfApplications.has(command) || own.has(command) ? ours : others;
     sum.requests += now.requests - base.requests;
     sum.executedMs += now.executedMs - base.executedMs;
@@ -57,10 +58,7 @@ function msOf({ requests, executedMs }: Counters): number {
   return requests * requestMs + executedMs;
 }
 
-function countersIn(statistics = ''): Counters {
-  const counter = (pattern: RegExp): number => Number(pattern.exec(statistics)?.[1] ?? 0);
-  return {
-    requests: counter(/^calls=(\d+)/) + counter(/,rejected_calls=(\d+)/),
-    executedMs: counter(/,usec=(\d+)/) / 1000,
-  };
+function countersOf(stats: CommandStats | undefined): Counters {
+  const { calls = 0, rejected = 0, usec = 0 } = stats ?? {};
+  return { requests: calls + rejected, executedMs: usec / 1000 };
 }

@@ -1,7 +1,9 @@
 /** Makes an operation give way to the other clients of the masters that it loads. Nothing here throws by itself. */
+
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Occupancy } from '../../client/occupancy.ts';
 import type { Clock } from '../../core/clock.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { type Stop, WatchedMaster, type Watcher } from './watched-master.ts';
 
@@ -83,9 +85,7 @@ export class Throttle {
   }
 
   #masterOf(client: NodeClient): WatchedMaster {
-    const master = this.#masters.get(client.occupancy) ?? new WatchedMaster(client, this.#watcher);
-    this.#masters.set(client.occupancy, master);
-    return master;
+    return getOrAdd(this.#masters, client.occupancy, () => new WatchedMaster(client, this.#watcher));
   }
 
   #report(): void {

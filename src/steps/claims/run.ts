@@ -5,6 +5,7 @@
  * loses a slot first drops its claim and imports the slot, which makes it ignore claims; and a master only takes
  * slots that no other claims. Source: Redis 7.0 cluster.c clusterUpdateSlotsConfigWith, clusterCommand.
  */
+
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
@@ -13,7 +14,8 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { takesUnclaimedImports, versionOf } from '../../protocol/text/server-replies.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
@@ -68,7 +70,7 @@ export async function takeSlots(
 
 async function mayTakeUnclaimed(client: NodeClient): Promise<boolean> {
   const info = parseInfo(String(await client.demand(['INFO', 'server'], { repeatable: true })));
-  return takesUnclaimedImports(versionOf(info));
+  return hasTrait(versionOf(info), 'takes-unclaimed-imports');
 }
 
 /** Waits until the node knows the owner of the slots from the cluster bus. */

@@ -7,7 +7,7 @@ import type { Peer } from '../../client/peer.ts';
 import { delay } from '../../core/clock.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { Interrupted, type StepContext } from '../../runtime/context.ts';
-import { askNodeTimeoutMs } from '../../survey/node-timeout.ts';
+import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 
 /** The delay is the node timeout, within these limits. */
 const shortestMs = 500;

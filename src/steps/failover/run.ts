@@ -11,13 +11,8 @@ import { TribError } from '../../core/errors.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import {
-  handsOverOnlyWrites,
-  isLoading,
-  isMasterAlready,
-  isMasterAway,
-  versionFrom,
-} from '../../protocol/text/server-replies.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { isLoading, isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askLoadedNode } from '../../runtime/ask-loaded.ts';
 import { poll, type StepContext } from '../../runtime/context.ts';
 import { askNode, askPatiently } from '../../survey/ask-node.ts';
@@ -41,7 +36,8 @@ export async function failover(
   const view = await askLoadedNode(context, replica);
   if (isServing(view)) return 'already';
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
-  if (way === 'manual' && handsOverOnlyWrites(versionFrom(view))) await untilWritten(replica, context);
+  if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
+    await untilWritten(replica, context);
   await sendFailover(replica, way, context);
   await untilPromoted(replica, master, way, context);
   return 'done';

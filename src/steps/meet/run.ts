@@ -5,6 +5,7 @@
 
 import type { Command } from '../../client/command.ts';
 import { OtherServer } from '../../client/proof.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
@@ -32,11 +33,7 @@ export async function introduce(
   context: StepContext,
 ): Promise<void> {
   const byNode = new Map<NodeRef, Command[]>();
-  for (const [node, other] of pairs) {
-    const commands = byNode.get(node) ?? [];
-    commands.push(await meetCommand(other, context));
-    byNode.set(node, commands);
-  }
+  for (const [node, other] of pairs) getOrAdd(byNode, node, () => []).push(await meetCommand(other, context));
   await Promise.all(
     [...byNode].map(([node, commands]) =>
       Promise.all(commands.map((command) => context.pool.at(node).demand(command, { repeatable: true }))),

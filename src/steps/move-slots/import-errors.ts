@@ -2,11 +2,13 @@
  * Watches a target whose atomic import drops the writes that it refuses, and takes the slots anyway. The server counts
  * each of them in unexpected_error_replies.
  */
+
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { dropsRefusedImports, needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
 import { KeysDropped } from '../../runtime/guards/stops.ts';
 import { type AtomicMigrationFailed, migrationFailure } from './atomic-failure.ts';
 import type { Ends } from './ends.ts';
@@ -20,7 +22,7 @@ export class ImportErrors {
 
   constructor(ends: Ends) {
     this.#ends = ends;
-    this.#isAffected = dropsRefusedImports(versionOf(ends.targetInfo));
+    this.#isAffected = hasBug(versionOf(ends.targetInfo), 'drops-refused-imports');
   }
 
   /** The reason why the migration must not start. Throws a TribError. */

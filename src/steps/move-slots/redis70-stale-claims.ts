@@ -26,7 +26,8 @@ import { TribError } from '../../core/errors.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { hasStaleClaims, versionOf } from '../../protocol/text/server-replies.ts';
+import { hasBug } from '../../protocol/text/releases.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { demandAll, demandAtOnce, setSlots, setStable } from '../../transfer/slot-commands.ts';
@@ -65,7 +66,7 @@ export async function chooseDecoyOwner(
 
 async function chooseNow(ends: Ends): Promise<DecoyOwner | undefined | 'not yet'> {
   const { source, target, targetInfo, step } = ends;
-  if (!hasStaleClaims(versionOf(targetInfo))) return undefined;
+  if (!hasBug(versionOf(targetInfo), 'doubts-slot-owners')) return undefined;
   const [ofTarget, ofSource] = await Promise.all([fetchNodes(target), fetchNodes(source)]);
   const [giver, taker] = [step.source, step.target].map((end) => ofTarget.find(({ id }) => id === end.id));
   if (giver === undefined || taker === undefined) return undefined;

@@ -18,8 +18,8 @@ import { isFailing } from '../../cluster/merge.ts';
 import { pollFor, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
 import {
-  announcesTakenSlots,
   holdsKeys,
   isLoading,
   isNotMasterError,
@@ -174,7 +174,7 @@ export async function untilReplicasKnow(
         if (known === undefined) silent.add(id);
         return known !== false;
       };
-      if (announcesTakenSlots(versionOf(targetInfo)) && (await knows())) return;
+      if (hasTrait(versionOf(targetInfo), 'announces-taken-slots') && (await knows())) return;
       // The target sends its slots to a node that it meets.
       await introduce([[step.target, { id, address, busPort }]], context);
       await knows();

@@ -9,7 +9,8 @@ import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
-import { pausesWritesAlone, versionFrom } from '../../protocol/text/server-replies.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
+import { versionFrom } from '../../protocol/text/server-replies.ts';
 import type { Context, StepContext } from '../../runtime/context.ts';
 import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
@@ -44,7 +45,7 @@ export async function promote(
   const { master } = watched;
   const { pool, emit } = context;
   // A pause of all commands would stop the Sentinels too.
-  const pauses = !force && master.view !== undefined && pausesWritesAlone(versionFrom(master.view));
+  const pauses = !force && master.view !== undefined && hasTrait(versionFrom(master.view), 'pauses-writes');
   const pause = pauses ? new WritePause(pool.at(master), context) : undefined;
   await pause?.begin();
   let lastOffset: number | undefined;

@@ -122,14 +122,22 @@ function incomplete(message: string): TribError {
   });
 }
 
+/** Zeros stand for bytes beyond the end of the file. Throws an error of the system. */
+export async function readBytesAt(file: string, at: number, count: number): Promise<Buffer> {
+  const handle = await open(file);
+  return (await handle.read(Buffer.alloc(count), 0, count, at).finally(() => handle.close())).buffer;
+}
+
+export function beginsWithCommand(text: string): boolean {
+  return /^(?:\*|#TS:)\d+\r\n/.test(text);
+}
+
 /** True if the file begins with a command, or with a snapshot that its server has marked as the start of such a file. */
 export async function beginsAppendOnly(file: string): Promise<boolean> {
   try {
-    const handle = await open(file);
-    const read = handle.read(Buffer.alloc(headBytes), 0, headBytes, 0).finally(() => handle.close());
-    const head = (await read).buffer.latin1Slice();
+    const head = (await readBytesAt(file, 0, headBytes)).latin1Slice();
     const marks = ['\xfa\x08aof-base\xc0\x01', '\xfa\x0caof-preamble\xc0\x01'];
-    return /^(?:\*|#TS:)\d+\r\n/.test(head) || marks.some((mark) => head.includes(mark));
+    return beginsWithCommand(head) || marks.some((mark) => head.includes(mark));
   } catch (error) {
     if (codeOf(error) === '') throw error;
     // The verification reports files that cannot be read.

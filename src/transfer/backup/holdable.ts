@@ -2,11 +2,13 @@
  * Checks before a restore whether the cluster can hold the keys of a file: their databases, types and modules.
  * Reports the keys that it cannot hold with the reason.
  */
+
 import { ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/topology.ts';
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
+import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
@@ -17,6 +19,7 @@ import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { hasFunctions, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
+import { keyLines } from '../keys-differ.ts';
 import { earliestClock, type ServerClock } from '../server-clock.ts';
 import { commonPayloadVersion, formatsOf, type ServerFormat } from './formats.ts';
 
@@ -100,10 +103,7 @@ export class Holdable {
     const keys = [...this.#found.values()].reduce((sum, concerned) => sum + concerned.keys, 0);
     const lines = [...this.#found].flatMap(([reason, concerned]) => [
       `  ${reason}:`,
-      ...concerned.names.map((name) => `    - ${name}`),
-      ...(concerned.keys > concerned.names.length
-        ? [`    and ${concerned.keys - concerned.names.length} more`]
-        : []),
+      ...keyLines(concerned.names, concerned.keys),
     ]);
     const hints = [...new Set(Array.from(this.#found.values(), ({ hint }) => hint))];
     throw new TribError(
@@ -116,10 +116,9 @@ export class Holdable {
   #note({ key }: RdbKey, obstacle: Obstacle | undefined): void {
     if (obstacle === undefined) return;
     const { reason, hint } = obstacle;
-    const concerned = this.#found.get(reason) ?? { hint, names: [], keys: 0 };
+    const concerned = getOrAdd(this.#found, reason, () => ({ hint, names: [], keys: 0 }));
     if (concerned.names.length < maxNames) concerned.names.push(escapeBytes(Buffer.from(key, 'latin1')));
     concerned.keys++;
-    this.#found.set(reason, concerned);
   }
 
   #obstacleOfType({ object }: RdbKey, nowMs: number): Obstacle | undefined {
@@ -140,17 +139,12 @@ export class Holdable {
 
   async #ask(key: RdbKey, nowMs: number): Promise<void> {
     const { db, object } = key;
-    const ofDatabase = db === 0 ? undefined : await this.#once(db, () => this.#obstacleOfDatabase(db));
+    const ofDatabase =
+      db === 0 ? undefined : await getOrAdd(this.#asked, db, () => this.#obstacleOfDatabase(db));
     if (ofDatabase !== undefined) return this.#note(key, ofDatabase);
     if (object.type !== MODULE_VALUE) return this.#note(key, this.#obstacleOfType(key, nowMs));
     const id = object.body.latin1Slice(0, MODULE_ID_BYTES);
-    this.#note(key, await this.#once(id, () => this.#obstacleOfModule(key)));
-  }
-
-  #once(question: number | string, ask: () => Promise<Obstacle | undefined>): Promise<Obstacle | undefined> {
-    const asked = this.#asked.get(question) ?? ask();
-    this.#asked.set(question, asked);
-    return asked;
+    this.#note(key, await getOrAdd(this.#asked, id, () => this.#obstacleOfModule(key)));
   }
 
   async #obstacleOfDatabase(db: number): Promise<Obstacle | undefined> {

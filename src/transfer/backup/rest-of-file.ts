@@ -2,13 +2,13 @@
  * Judges the bytes after the end of an RDB file. redis-cli does not truncate a file that it overwrites, so the rest of a
  * longer one may follow the checksum, and servers ignore it. Commands or another RDB file there are data.
  */
-import { open } from 'node:fs/promises';
+
 import { basename } from 'node:path';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
 import type { RdbScanner } from '../../protocol/rdb/scanner.ts';
-import { needsReplay } from './append-only.ts';
+import { beginsWithCommand, needsReplay, readBytesAt } from './append-only.ts';
 
 /** The mark of a diskless transfer, and a header. */
 const headBytes = 64;
@@ -18,10 +18,8 @@ export async function judgeRest(
   file: string,
   { at, bytes, isEndChecked }: NonNullable<RdbScanner['rest']>,
 ): Promise<string> {
-  const handle = await open(file);
-  const read = handle.read(Buffer.alloc(headBytes), 0, headBytes, at).finally(() => handle.close());
-  const head = (await read).buffer.latin1Slice();
-  if (/^(?:\*|#TS:)\d+\r\n/.test(head)) throw await needsReplay(file, [file]);
+  const head = (await readBytesAt(file, at, headBytes)).latin1Slice();
+  if (beginsWithCommand(head)) throw await needsReplay(file, [file]);
   if (/^(?:[0-9a-f]{40})?(?:REDIS|VALKEY)\d{3}/.test(head))
     throw new TribError(
       'failed',

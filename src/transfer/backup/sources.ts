@@ -40,16 +40,12 @@ export async function chooseSources(topology: Topology, pool: ClientPool, clock:
   );
   return {
     shards: found.flatMap(({ master, from }) => (from === undefined ? [] : [{ master, from }])),
-    missing: found.flatMap(({ master, from }) =>
-      from === undefined
-        ? [
-            {
-              master,
-              reason: `${nameOfNode(master)} is unreachable, and none of its replicas is synchronized`,
-            },
-          ]
-        : [],
-    ),
+    missing: found
+      .filter(({ from }) => from === undefined)
+      .map(({ master }) => ({
+        master,
+        reason: `${nameOfNode(master)} is unreachable, and none of its replicas is synchronized`,
+      })),
   };
 }
 

@@ -2,9 +2,10 @@
  * Verifies RDB files before a restore: first their checksums, then every item. A truncated, damaged or unsupported
  * file is refused before the first key is written. Only reads.
  */
+
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -16,7 +17,7 @@ import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/r
 import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { beginsAppendOnly, needsReplay, stemOf } from './append-only.ts';
+import { beginsAppendOnly, needsReplay, readBytesAt, stemOf } from './append-only.ts';
 import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
 import type { KeysBySlot } from './moved-slots.ts';
@@ -232,15 +233,9 @@ async function* chunksOf(
 }
 
 async function bytesBeforeMark(file: string): Promise<number> {
-  const handle = await open(file);
-  try {
-    const { size } = await handle.stat();
-    const end = Buffer.alloc(Math.min(size, MARKED_END_BYTES));
-    await handle.read(end, 0, end.length, size - end.length);
-    return size - markBytesIn(end);
-  } finally {
-    await handle.close();
-  }
+  const { size } = await stat(file);
+  const count = Math.min(size, MARKED_END_BYTES);
+  return size - markBytesIn(await readBytesAt(file, size - count, count));
 }
 
 async function statOf(file: string): Promise<{ size: number; mtimeMs: number }> {

@@ -13,7 +13,7 @@ import type { BigKeys, MoveOptions } from '../../plan/plan.ts';
 import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
 import type { Pace } from '../../runtime/pace.ts';
-import { askNodeTimeoutMs } from '../../survey/node-timeout.ts';
+import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 
 /** Measured with a hash of 58 MB: 1.8 s. Strings are faster. */
 const bytesPerMs = 32_000;

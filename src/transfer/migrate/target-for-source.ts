@@ -4,10 +4,10 @@
  * trib uses the plain one. Source: cluster.c migrateGetSocket, clusterGenNodeDescription.
  */
 
-import { type Command, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
+import { askSettings } from '../../survey/ask-settings.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
 
 /** `seen`: the target's line in the source's CLUSTER NODES. Throws a TribError if a node does not answer. */
@@ -19,18 +19,11 @@ export async function targetForSource(
   const host = seen === undefined || seen.ip === '' ? (await addressForPeers(target)).host : seen.ip;
   const port = seen?.port ?? target.address.port;
   // To TLS clients, nodes report TLS ports.
-  if (source.speaksTls || (await settingOf(source, 'tls-cluster')) !== 'yes') return { host, port };
-  const [announced, own] = await Promise.all([
-    settingOf(target, 'cluster-announce-tls-port'),
-    settingOf(target, 'tls-port'),
-  ]);
-  return { host, port: Number(announced) || Number(own) || port };
-}
-
-/** Undefined if the server lacks the setting or denies access. */
-async function settingOf(client: NodeClient, name: string): Promise<string | undefined> {
-  const command: Command = ['CONFIG', 'GET', name];
-  const [reply = null] = await client.pipeline([command], { repeatable: true });
-  if (reply instanceof ReplyError || !Array.isArray(reply)) return undefined;
-  return reply[1] === undefined ? undefined : String(reply[1]);
+  if (source.speaksTls || (await askSettings(source, ['tls-cluster']))?.get('tls-cluster') !== 'yes')
+    return { host, port };
+  const ports = await askSettings(target, ['cluster-announce-tls-port', 'tls-port']);
+  return {
+    host,
+    port: Number(ports?.get('cluster-announce-tls-port')) || Number(ports?.get('tls-port')) || port,
+  };
 }

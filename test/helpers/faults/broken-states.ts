@@ -2,11 +2,13 @@
  * Enumerates all inconsistent states of a slot on three masters (which masters own it, which have it open, and which
  * keys with which values are on which master), and creates them on a real cluster, many slots at a time.
  */
+
 import { keySlot, SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
-import { hidesUnownedKeys, versionOf } from '../../../src/protocol/text/server-replies.ts';
+import { hasTrait } from '../../../src/protocol/text/releases.ts';
+import { versionOf } from '../../../src/protocol/text/server-replies.ts';
 import type { RawReply } from '../clients/raw-connection.ts';
 import { isRedis6 } from '../servers/engines.ts';
 import { type ClusterEngine, type ClusterMember, MixedCluster } from '../servers/mixed-cluster.ts';
@@ -391,7 +393,7 @@ async function heldOn(
 
 /** Returns a test for the slots in which COUNTKEYSINSLOT of this server finds no keys although it may have some. */
 async function uncountedOn(member: ClusterMember): Promise<(slot: number) => boolean> {
-  const hides = hidesUnownedKeys(versionOf(parseInfo(await member.text('INFO', 'server'))));
+  const hides = hasTrait(versionOf(parseInfo(await member.text('INFO', 'server'))), 'hides-unowned-keys');
   const own = parseNodes(await member.text('CLUSTER', 'NODES')).find(({ flags }) => flags.includes('myself'));
   const others = SlotSet.fromRanges(own?.slots ?? []);
   for (const { slot } of own?.importing ?? []) others.add(slot);

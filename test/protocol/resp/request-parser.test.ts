@@ -221,8 +221,6 @@ describe('RequestParser', () => {
   it('returns the pending bytes', () => {
     const { parser } = parse(bytes('PING\r\n*1\r\n$10\r\nabc'));
     expect(parser.pendingSample(2)).toBe('ab');
-    expect(parser.takePending().toString()).toBe('abc');
-    expect(parser.pendingBytes).toBe(0);
   });
 
   it('parses corrupt requests the same in any chunks', () => {

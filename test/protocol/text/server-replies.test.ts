@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
+import { hasTrait } from '../../../src/protocol/text/releases.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
 import { versionQuestion } from '../../../src/transfer/migrate/payload-version.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
@@ -84,7 +85,7 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
       const title = engine === 'bundled' ? 'Redis 7.2' : titleOf(engine);
       expect(`${brand} ${major}.${minor}`).toBe(title.toLowerCase());
       const sections = await client.call('INFO', 'stats', 'replication');
-      expect(/\nrole:master/.test(String(sections))).toBe(replies.takesInfoSections(replies.versionOf(info)));
+      expect(/\nrole:master/.test(String(sections))).toBe(hasTrait(replies.versionOf(info), 'info-sections'));
 
       await client.text('CONFIG', 'SET', 'maxmemory', 1);
       expect(replies.isOutOfMemory(await errorOf(client, 'SET', 'key', 'value'))).toBe(true);

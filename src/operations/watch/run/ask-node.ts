@@ -2,12 +2,14 @@
  * Queries one node for values that change every second. Requests only the necessary sections of INFO, which takes a
  * server about half the time of a full INFO.
  */
+
 import { type Command, ReplyError, refusal } from '../../../client/command.ts';
 import type { NodeClient } from '../../../client/node-client.ts';
 import type { Clock } from '../../../core/clock.ts';
 import { messageOf } from '../../../core/errors.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
-import { type ServerVersion, takesInfoSections } from '../../../protocol/text/server-replies.ts';
+import { hasTrait } from '../../../protocol/text/releases.ts';
+import type { ServerVersion } from '../../../protocol/text/server-replies.ts';
 import type { DataSize, NoPulse, Pulse } from './sample.ts';
 
 const pulseSections = ['stats', 'replication'];
@@ -27,7 +29,7 @@ export async function askNode(
 ): Promise<NodeAnswer> {
   const sections = withSize ? [...pulseSections, ...sizeSections] : pulseSections;
   const questions: readonly Command[] =
-    version !== undefined && takesInfoSections(version)
+    version !== undefined && hasTrait(version, 'info-sections')
       ? [['INFO', ...sections]]
       : sections.map((section) => ['INFO', section]);
   try {
