@@ -201,7 +201,7 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
   return new TribError('timeout', message);
 }
 
-function lost(address: Address, reason: string, hint?: string): ConnectionLost {
+export function lost(address: Address, reason: string, hint?: string): ConnectionLost {
   const message = `The connection to ${formatAddress(address)} was lost: ${reason}.`;
   return new ConnectionLost(message, hint === undefined ? {} : { hint });
 }

@@ -1,5 +1,4 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
-
 import { connect, type Socket } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { messageOf, type TribError } from '../core/errors.ts';

@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
-import { parseInfo } from '../protocol/text/info.ts';
+import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import {
   hasNoSuchDatabase,
   isAuthArityError,
@@ -193,6 +193,11 @@ export class NodeClient {
       if (reply instanceof ReplyError) throw refusal(this.address, commands[index] ?? [], reply);
       return reply;
     });
+  }
+
+  /** Queries one section of INFO. Throws like `demand`. */
+  async info(section: string): Promise<InfoFields> {
+    return parseInfo(String(await this.demand(['INFO', section], { repeatable: true })));
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */

@@ -2,7 +2,6 @@
  * Provides one client per node for the duration of an operation, and closes them together. Each of their connections
  * proves that it leads to that node.
  */
-
 import type { Clock } from '../core/clock.ts';
 import { getOrAdd } from '../core/collections.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';

@@ -2,8 +2,9 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { messageOf, TribError } from '../core/errors.ts';
-import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type Command, ConnectionLost, encodeCommands } from './command.ts';
+import type { Address } from '../protocol/text/addresses.ts';
+import { type Command, encodeCommands } from './command.ts';
+import { lost } from './connection.ts';
 
 export interface ReaderOptions {
   readonly clock: Clock;
@@ -53,7 +54,7 @@ export class SocketReader {
         return bytes.latin1Slice(start, end);
       }
       bytes = bytes.subarray(start);
-      if (bytes.length > maxHeaderBytes) throw this.#lost('it did not reply with a snapshot');
+      if (bytes.length > maxHeaderBytes) throw lost(this.#address, 'it did not reply with a snapshot');
     }
   }
 
@@ -71,12 +72,13 @@ export class SocketReader {
     try {
       const { value, done } = await this.#pieces.next();
       if (done === true)
-        throw this.#lost(
+        throw lost(
+          this.#address,
           `the node closed it${this.#options.isEndless ? '' : ' before the snapshot was complete'}`,
         );
       return value;
     } catch (error) {
-      throw error instanceof TribError ? error : this.#lost(messageOf(error));
+      throw error instanceof TribError ? error : lost(this.#address, messageOf(error));
     } finally {
       timer.cancel();
     }
@@ -85,9 +87,5 @@ export class SocketReader {
   close(): void {
     this.#options.signal?.removeEventListener('abort', this.#onAbort);
     this.#socket.destroy();
-  }
-
-  #lost(reason: string): ConnectionLost {
-    return new ConnectionLost(`The connection to ${formatAddress(this.#address)} was lost: ${reason}.`);
   }
 }

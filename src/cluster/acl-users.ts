@@ -36,8 +36,3 @@ export function compareUsers(
     ),
   };
 }
-
-/** "ACL user shop", "ACL users shop, stats" */
-export function nameUsers(names: readonly string[]): string {
-  return `ACL user${names.length === 1 ? '' : 's'} ${names.join(', ')}`;
-}

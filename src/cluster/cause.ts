@@ -1,9 +1,7 @@
 /** Makes the finding for one cause of an outage, and describes the copies in it. Pure. */
-
 import { counted } from '../core/counted.ts';
 import { keysOf } from './copies.ts';
-import type { CopyReport, Finding, FindingKind } from './finding.ts';
-import { finding } from './finding.ts';
+import { type CopyReport, type Finding, type FindingKind, finding } from './finding.ts';
 import type { Remedy } from './remedy.ts';
 import { type ClusterNode, nameOfNode } from './topology.ts';
 

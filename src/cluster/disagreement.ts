@@ -1,10 +1,8 @@
 /** Finds slots about whose owner the nodes disagree, and groups them into ranges on which the same nodes agree. */
-
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, rangesOf } from '../protocol/slots/slot-set.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { type Finding, finding } from './finding.ts';
 import {
   allAgreeAboutSlots,
   type ClusterNode,

@@ -4,9 +4,9 @@
  */
 
 import { groupBy } from '../core/collections.ts';
-import { compareUsers, nameUsers } from './acl-users.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { listOf } from '../core/counted.ts';
+import { compareUsers } from './acl-users.ts';
+import { type Finding, finding } from './finding.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { answeringNodes, type ClusterNode, namesOf, type Topology } from './topology.ts';
 import { shortVersion } from './versions.ts';
@@ -119,10 +119,10 @@ function differingUsers(all: readonly ClusterNode[]): Finding[] {
           name !== 'default' || view?.settings?.get('requirepass') === model?.settings?.get('requirepass'),
       );
       return [
-        ...(missing.length === 0 ? [] : [`${nameUsers(missing)}: missing on ${namesOf(nodes)}.`]),
+        ...(missing.length === 0 ? [] : [`${listOf('ACL user', missing)}: missing on ${namesOf(nodes)}.`]),
         ...(changed.length === 0
           ? []
-          : [`${nameUsers(changed)}: different on ${namesOf(nodes)} than on ${namesOf(models)}.`]),
+          : [`${listOf('ACL user', changed)}: different on ${namesOf(nodes)} than on ${namesOf(models)}.`]),
       ].map((message) => ({ ...drift(message, nodes), remedies }));
     });
   });

@@ -2,10 +2,8 @@
  * Finds masters none of whose replicas would start an election. Pure.
  * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
  */
-
 import { hasSynced } from './copies.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, nameOfNode, replicasOf, slotHolders, type Topology } from './topology.ts';

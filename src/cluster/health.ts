@@ -4,7 +4,6 @@
  * An error keeps slots from being served or moved safely; a warning may resolve itself or needs attention; a note is
  * for information.
  */
-
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import type { Severity } from '../core/severity.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';

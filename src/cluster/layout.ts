@@ -3,7 +3,6 @@
  * layout leaves open: which nodes become masters, and which master each replica gets: on another host and in another
  * zone if possible, and its present master if nothing speaks against it. Pure.
  */
-
 import { minBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';

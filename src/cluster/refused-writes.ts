@@ -5,8 +5,7 @@
  */
 
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { type Finding, finding } from './finding.ts';
 import { memoryOf } from './memory.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, mastersOf, type NodeView, nameOfNode, type Topology } from './topology.ts';

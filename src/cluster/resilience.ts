@@ -6,8 +6,7 @@
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { tolerableLagBytes } from './copies.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';
 import { type Remedy, seedsOf } from './remedy.ts';
 import { type PlaceKind, placeOf, spreadingPromotions } from './spread.ts';

@@ -1,10 +1,8 @@
 /** Names the versions of nodes, and finds those that trib was not tested with. Pure. */
-
 import { groupBy } from '../core/collections.ts';
 import { isNewerThanKnown, isTested } from '../protocol/text/releases.ts';
 import { nameOfServer, versionFrom } from '../protocol/text/server-replies.ts';
-import type { Finding } from './finding.ts';
-import { finding } from './finding.ts';
+import { type Finding, finding } from './finding.ts';
 import { type NodeView, namesOf, type Topology, viewsOf } from './topology.ts';
 
 /** "7.0.15" or "bundled". */

@@ -2,7 +2,6 @@
  * Makes a folder with those above it. The recursive mkdir of Node.js never returns where the system answers ENOENT for a folder
  * whose parent exists, as /proc does.
  */
-
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { codeOf } from './file-errors.ts';

@@ -28,7 +28,7 @@ export interface BackupFile {
   /** Lower-case hex. */
   readonly sha256: string;
   readonly rdbVersion: number;
-  /** Keys in the file, in all databases. */
+  /** Keys in all databases; for a file that could not be parsed, as it states them. */
   readonly keys: number;
   /** Those of `keys` that are outside `slots`, which a restore leaves out; absent if there are none. */
   readonly strayKeys?: number;

@@ -5,7 +5,6 @@
  * memory it moves no more than necessary to be within the threshold. By processor time or traffic it moves hot slots
  * first. No master both gives and takes. Source: redis-cli.c clusterManagerCommandRebalance.
  */
-
 import { openBetween } from '../cluster/open-slots.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
 import { getOrAdd, minBy } from '../core/collections.ts';
@@ -13,6 +12,7 @@ import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { moveHotSlots } from './hot-slots.ts';
 import { loadOf, pickSlots, type SlotLoads, tolerance } from './pick-slots.ts';
+import type { PlannedShare } from './plan.ts';
 import type { Transfer } from './steps/move-slots.ts';
 
 export interface Weighted {
@@ -22,13 +22,8 @@ export interface Weighted {
 }
 
 /** Load of one master before and after, in slots, keys or bytes. */
-interface Share {
+interface Share extends Omit<PlannedShare, 'node'> {
   readonly node: ClusterNode;
-  readonly weight: number;
-  readonly before: number;
-  readonly after: number;
-  /** True if it remains outside the threshold, because a slot cannot be divided. */
-  readonly isOff: boolean;
 }
 
 export interface Balance {

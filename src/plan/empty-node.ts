@@ -1,5 +1,4 @@
 /** Checks whether a node may join a cluster: it must be empty and not part of one. Pure. */
-
 import { badMixtureOf } from '../cluster/mixture.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/topology.ts';

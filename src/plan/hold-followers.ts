@@ -11,8 +11,7 @@
 import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
-import type { Step } from './steps/kinds.ts';
-import { stepsOf } from './steps/kinds.ts';
+import { type Step, stepsOf } from './steps/kinds.ts';
 import { type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Nodes that become replicas in another shard by this plan, whatever their present role. */
@@ -111,7 +110,7 @@ export function inPieces(steps: readonly Step[]): Piece[] {
   while (steps[end]?.kind === 'move-slots') end++;
   // Backwards: the first move found for a source is its last.
   for (const piece of whole.slice(hold + 1, end).reverse()) {
-    const { index, step } = piece;
+    const { step } = piece;
     if (step.kind !== 'move-slots' || sources.has(step.source.id)) {
       early.unshift(piece);
       continue;
@@ -120,21 +119,8 @@ export function inPieces(steps: readonly Step[]): Piece[] {
     const slots = [...SlotSet.fromRanges(step.slots)];
     const last = slots.splice(-1);
     const isSplit = slots.length > 0;
-    if (isSplit)
-      early.unshift({
-        index,
-        whole: step,
-        step: { ...step, slots: rangesOf(slots) },
-        begins: true,
-        ends: false,
-      });
-    late.unshift({
-      index,
-      whole: step,
-      step: { ...step, slots: rangesOf(last) },
-      begins: !isSplit,
-      ends: true,
-    });
+    if (isSplit) early.unshift({ ...piece, step: { ...step, slots: rangesOf(slots) }, ends: false });
+    late.unshift({ ...piece, step: { ...step, slots: rangesOf(last) }, begins: !isSplit });
   }
   return [...whole.slice(0, hold), ...early, ...whole.slice(hold, hold + 1), ...late, ...whole.slice(end)];
 }

@@ -1,5 +1,4 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
-
 import type { Finding } from '../cluster/finding.ts';
 import { findProblems } from '../cluster/health.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';

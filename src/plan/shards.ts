@@ -2,7 +2,6 @@
  * Records the members of each shard in a plan. After a failover the cluster lists a dead master without slots and
  * replicas: only this record still connects it with its successor. Pure.
  */
-
 import {
   type ClusterNode,
   inOrder,

@@ -2,7 +2,6 @@
  * Models a group: Sentinels, the masters that they watch, and the replicas. An immutable snapshot of what each of them
  * reported. If Sentinels disagree about a master, the highest config epoch decides, as it does among them.
  */
-
 import type { Pause } from '../cluster/topology.ts';
 import { minBy } from '../core/collections.ts';
 import { type Address, byAddress, formatAddress, sameAddress } from '../protocol/text/addresses.ts';

@@ -4,7 +4,6 @@
  * An error means that clients are not served, or that no replica could be promoted; a warning needs attention; a note
  * is for information.
  */
-
 import { severities } from '../core/severity.ts';
 import type { GroupFinding, GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';

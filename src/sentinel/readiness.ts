@@ -1,5 +1,4 @@
 /** Reports what a group still lacks to be available, converged or fully replicated. Pure. */
-
 import { sameAddress } from '../protocol/text/addresses.ts';
 import {
   type Group,

@@ -2,12 +2,10 @@
  * Finds problems of the Sentinels: too few that answer, stale ones, and ones that disagree or do not know each other.
  * Pure.
  */
-
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
-import type { GroupFinding } from './finding.ts';
-import { found } from './finding.ts';
+import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
   type MasterView,

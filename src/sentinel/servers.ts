@@ -13,8 +13,7 @@ import {
   isOfUnknownAge,
   keysOf,
 } from './copies.ts';
-import type { GroupFinding } from './finding.ts';
-import { found } from './finding.ts';
+import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
   lastSeen,

@@ -1,10 +1,8 @@
 /** Finds settings that differ between Sentinels, and passwords with which a server could not follow a new master. Pure. */
-
 import { redisCli } from '../cluster/remedy.ts';
 import { groupBy } from '../core/collections.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import type { GroupFinding } from './finding.ts';
-import { found } from './finding.ts';
+import { found, type GroupFinding } from './finding.ts';
 import {
   type Group,
   type MasterView,

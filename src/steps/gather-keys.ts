@@ -12,7 +12,6 @@ import type { TribError } from '../core/errors.ts';
 import type { GatherKeys } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Address } from '../protocol/text/addresses.ts';
-import { parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
@@ -57,7 +56,7 @@ export async function gatherKeys(
   const ends = { source, stream: source, target: owner, targetForSource: ownerForSource, targetServes: true };
   const drainer = new SlotDrainer(ends, guard, context);
   const stuck: StuckSlot[] = [];
-  const info = parseInfo(String(await source.demand(['INFO', 'server'], { repeatable: true })));
+  const info = await source.info('server');
   const hides = hasTrait(versionOf(info), 'hides-unowned-keys');
   let did = false;
   for (let at = 0; at < slots.length; at += slotsAtOnce) {

@@ -5,7 +5,7 @@
 
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { ifFailed, ReplyError, refusal } from '../client/command.ts';
+import { ifFailed } from '../client/command.ts';
 import type { RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import { ClientPool } from '../client/pool.ts';
@@ -124,9 +124,7 @@ export async function findServer(
 ): Promise<FoundServer> {
   const address = { host, port };
   const client = pool.whoeverIsAt(address);
-  const [reply] = await client.pipeline([['INFO']], options);
-  if (reply instanceof ReplyError) throw refusal(address, ['INFO'], reply);
-  const info = parseInfo(String(reply));
+  const info = parseInfo(String(await client.demand(['INFO'], options)));
   const id = info.get('run_id') ?? '';
   client.noteRunId(id);
   return { id, address, info };

@@ -1,5 +1,4 @@
 /** Asks a server which of some keys exist. Uses PTTL, which does not count as a use of a key and tells when it expires. */
-
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';

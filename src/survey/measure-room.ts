@@ -6,15 +6,13 @@ import { type Memory, memoryOf } from '../cluster/memory.ts';
 import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Room } from '../plan/room.ts';
-import { parseInfo } from '../protocol/text/info.ts';
 import { measureSlots } from './measure-slots.ts';
 
 /** By ID of the master. Throws a TribError. */
 export async function askMemory(pool: ClientPool, topology: Topology): Promise<ReadonlyMap<string, Memory>> {
-  const entries = answeringMasters(topology).map(async (node) => {
-    const reply = await pool.at(node).demand(['INFO', 'memory'], { repeatable: true });
-    return [node.id, memoryOf(parseInfo(String(reply)))] as const;
-  });
+  const entries = answeringMasters(topology).map(
+    async (node) => [node.id, memoryOf(await pool.at(node).info('memory'))] as const,
+  );
   return new Map(await Promise.all(entries));
 }
 

@@ -3,7 +3,6 @@ import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { MeasuredMigration } from '../cluster/topology.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { parseInfo } from '../protocol/text/info.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import {
   isStuck,
@@ -41,9 +40,9 @@ export async function readMigrations(
   return Promise.all(
     active.map(async (migration) => {
       if (migration.operation === 'import' || isStuck(migration)) return migration;
-      const persistence = await client.demand(['INFO', 'persistence'], { repeatable: true });
+      const persistence = await client.info('persistence');
       const keys = await count(client, migration);
-      return { ...migration, keys, keysSent: keysSent(migration, parseInfo(String(persistence)), keys) };
+      return { ...migration, keys, keysSent: keysSent(migration, persistence, keys) };
     }),
   );
 }

@@ -8,9 +8,8 @@ import { answeringMasters } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { infoKeyCount, parseInfo } from '../protocol/text/info.ts';
+import { infoKeyCount } from '../protocol/text/info.ts';
 import { fetchOwnNode, isMaster } from './cluster-nodes.ts';
-import { keyspaceCommand } from './databases.ts';
 import { countKeys } from './slot-keys.ts';
 
 /** Each costs a command for every slot. */
@@ -38,7 +37,7 @@ export async function askMisplacedSlots(pool: ClientPool, topology: Topology): P
 async function hasMoreThanItsSlots(pool: ClientPool, node: ClusterNode): Promise<boolean> {
   const client = pool.at(node);
   const counts = await countKeys(client, [...SlotSet.fromRanges(node.slots)]);
-  const total = infoKeyCount(parseInfo(String(await client.demand(keyspaceCommand, { repeatable: true }))));
+  const total = infoKeyCount(await client.info('keyspace'));
   return counts.reduce((sum, count) => sum + count, 0) < Math.min(total, node.view?.keyCount ?? 0);
 }
 

@@ -2,7 +2,6 @@
  * Counts keys in slots that are in doubt, on every master that answers. With `search`, also counts the keys in each
  * master's own slots, and searches all others if these do not account for all its keys. Only reads.
  */
-
 import type { ClientPool } from '../client/pool.ts';
 import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';

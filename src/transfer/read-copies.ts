@@ -8,7 +8,7 @@ import type { Clock } from '../core/clock.ts';
 import { objectOfPayload } from '../protocol/rdb/raw-object.ts';
 import { isAccessDenied, isUnknownCommand, versionOf } from '../protocol/text/server-replies.ts';
 import type { Copy } from './copy-difference.ts';
-import { clockOf, type ServerClock, serverInfoOf } from './server-clock.ts';
+import { clockOf, type ServerClock } from './server-clock.ts';
 
 /** For the throttle. */
 export const commandsOfReading = ['DUMP', 'PEXPIRETIME', 'PTTL'] as const;
@@ -32,7 +32,7 @@ export async function readCopies(
   clock: Clock,
 ): Promise<Copies> {
   const ask = (name: string): Promise<Reply[]> => askAbout(client, name, keys, asking);
-  const info = await serverInfoOf(client);
+  const info = await client.info('server');
   const serverClock = await clockOf(client, info, clock);
   const payloads = await ask('DUMP');
   const absolute = versionOf(info).major >= 7 ? await ask('PEXPIRETIME') : undefined;

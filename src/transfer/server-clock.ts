@@ -3,7 +3,7 @@ import { type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import type { ClockOffset } from './clock-warnings.ts';
 
 export interface ServerClock {
@@ -43,7 +43,7 @@ export function clocksOf(
   const startMs = clock.nowMs();
   return Promise.all(
     clients.map(async (client) => {
-      const found = await clockOf(client, await serverInfoOf(client), clock);
+      const found = await clockOf(client, await client.info('server'), clock);
       return { ...found, address: client.address, aheadMs: aheadOf(found, startMs, clock) };
     }),
   );
@@ -61,11 +61,6 @@ export function earliestOf(clocks: readonly ServerClock[]): ServerClock {
 /** The clock that is furthest ahead: a key that is alive by it is alive on every server. */
 export function latestOf(clocks: readonly ServerClock[]): ServerClock {
   return clocks.reduce((latest, other) => (other.nowMs() > latest.nowMs() ? other : latest));
-}
-
-/** Throws a TribError. */
-export async function serverInfoOf(client: NodeClient): Promise<InfoFields> {
-  return parseInfo(String(await client.demand(['INFO', 'server'], { repeatable: true })));
 }
 
 /** Converts the reply to TIME. */

@@ -1,5 +1,4 @@
 /** Builds CLUSTER SETSLOT commands, and sends them so that all take effect. Callers determine their order. */
-
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { TribError } from '../core/errors.ts';

@@ -1,6 +1,7 @@
 /** Checks that applications find their functions and ACL users where their keys go. Pure. */
-import { compareUsers, nameUsers } from '../../cluster/acl-users.ts';
+import { compareUsers } from '../../cluster/acl-users.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import { type Facts, type Flow, forEach, type Objection, type Rule, type Server } from './facts.ts';
@@ -87,10 +88,12 @@ function judgeUsers({ source, target }: ServerFlow): Objection[] {
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
   const { missing, different } = compareUsers(source.users, target.users, isSameVersion);
   const messages = [
-    ...(missing.length > 0 ? [`${target.name} lacks the ${nameUsers(missing)} of ${source.name}.`] : []),
+    ...(missing.length > 0
+      ? [`${target.name} lacks the ${listOf('ACL user', missing)} of ${source.name}.`]
+      : []),
     // Another system is expected to have other passwords.
     ...(different.length > 0 && source.id !== ''
-      ? [`${source.name} and ${target.name} have different rules for the ${nameUsers(different)}.`]
+      ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
       : []),
   ];
   const remedy = `Applications may be refused on ${target.name} until you run ACL SETUSER there.`;

@@ -5,7 +5,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { memoryOf } from '../../cluster/memory.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
-import { getOrAdd } from '../../core/collections.ts';
+import { getOrAdd, groupBy } from '../../core/collections.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
@@ -100,9 +100,8 @@ export class Inspector {
   }
 
   async #measure(routes: readonly Route[], topology: Topology, connect: Connect): Promise<Flow[]> {
-    const steps = new Set(routes.map(({ step }) => step));
-    const measureStep = async (step: Step): Promise<Flow[]> => {
-      const own = routes.filter((route) => route.step === step);
+    const steps = groupBy(routes, ({ step }) => step);
+    const measureStep = async ([step, own]: [Step, Route[]]): Promise<Flow[]> => {
       const effort = effortFor(own, routes, this.#context.dryRun === true);
       const name = JSON.stringify([
         step,
@@ -148,9 +147,8 @@ function askRoutes(
 }
 
 async function askDenials(needs: readonly Need[], connect: Connect): Promise<Denial[]> {
-  const nodes = new Map(needs.map(({ node }) => [nameOf(node), node]));
-  const denials = [...nodes].map(async ([name, node]) => {
-    const own = needs.filter((need) => nameOf(need.node) === name);
+  const denials = [...groupBy(needs, ({ node }) => nameOf(node)).values()].map(async (own) => {
+    const { node } = own.at(-1) as Need;
     const commands = [...new Set(own.flatMap((need) => need.commands))];
     const keys = [...new Set(own.flatMap((need) => need.keys ?? []))];
     return (await probeRights(connect(node, 'rights'), commands, keys)).map((denial) => {

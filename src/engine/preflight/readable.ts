@@ -1,5 +1,6 @@
 /** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
 import { nodeById } from '../../cluster/topology.ts';
+import { listOf } from '../../core/counted.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import {
@@ -111,8 +112,4 @@ function unreadableSnapshot({ source, target }: Pair, { plan, topology }: Facts)
 
 function titleOf({ name, info }: Server): string {
   return `${name} (${brandedVersion(info)})`;
-}
-
-function listOf(noun: string, items: readonly (string | number)[]): string {
-  return `${noun}${items.length > 1 ? 's' : ''} ${items.join(', ')}`;
 }

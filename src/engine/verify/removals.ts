@@ -1,5 +1,4 @@
 /** Bounds, by the statistics of a server, how many of its keys can have gone for a legitimate reason. */
-
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { commandStats, type InfoFields, infoNumber } from '../../protocol/text/info.ts';

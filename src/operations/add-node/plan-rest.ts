@@ -1,5 +1,4 @@
 /** Plans what is left of `trib add-node --if-not-exists` for a node that may have joined already. Pure. */
-
 import { isSettled, withViews } from '../../cluster/merge.ts';
 import {
   answeringNodes,
@@ -15,7 +14,8 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
-import { type AddNodePlan, refTo } from '../../plan/plan.ts';
+import type { AddNodePlan } from '../../plan/plan.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import {
   type AddNodeRequest,
@@ -50,7 +50,7 @@ export function planRestOfAddNode(
       return undefined;
     // A run was killed before the role had propagated.
     const plan = planJoin(topology, newcomer, request, undefined);
-    return { ...plan, steps: [{ kind: 'wait-agreement', nodes: members.map(refTo), roles: true }] };
+    return { ...plan, steps: [agreementOf(topology, { roles: true })] };
   }
   if (request.as === 'master' && isMemberFor(members)) return undefined;
 

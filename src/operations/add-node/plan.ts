@@ -1,5 +1,4 @@
 /** Plans how a new, empty node joins a cluster. Pure. Source: redis-cli.c clusterManagerCommandAddNode. */
-
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -16,6 +15,7 @@ import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type AddNodePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
 import { areClones, clonesFound } from '../../plan/same-ids.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
 
 export interface AddNodeRequest {
   /** "master": a master without slots. */
@@ -57,8 +57,7 @@ export function planJoin(
     ...(master === undefined ? functionSteps(topology, newcomer) : []),
     { kind: 'join', node, members: members.map(refTo) },
   ];
-  if (master !== undefined)
-    steps.push({ kind: 'replicate', node, master: refTo(master), formerMasterId: '' });
+  if (master !== undefined) steps.push(replicateStep(newcomer.node, master, ''));
   steps.push({ kind: 'wait-agreement', nodes: [...members.map(refTo), node], roles: true });
   return {
     version: PLAN_VERSION,

@@ -26,8 +26,7 @@ import {
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../../runtime/context.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
-import { warning } from '../../runtime/events.ts';
+import { type Finished, type TribEvent, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { surveySettled } from '../../runtime/settle.ts';
 import { BackupFolder } from '../../transfer/backup/folder.ts';

@@ -15,6 +15,7 @@ import type { Weighted } from '../../plan/balance.ts';
 import { refuseAnyUsed, refuseMixture } from '../../plan/empty-node.ts';
 import { type CreatePlan, defaultMoveOptions, PLAN_VERSION, refTo, type Step } from '../../plan/plan.ts';
 import type { Activation } from '../../plan/steps/activate-masters.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { refuseUselessWeights } from '../rebalance/plan.ts';
 
@@ -109,10 +110,7 @@ export function planCast(
     ...(activations.length === 0 ? [] : [{ kind: 'activate-masters', masters: activations } as const]),
     ...replicas.map(
       ({ node, master }): Step => ({
-        kind: 'replicate',
-        node: refTo(node),
-        master: refTo(master),
-        formerMasterId: '',
+        ...replicateStep(node, master, ''),
         ...(activations.some(({ through }) => through.id === node.id) ? { drainedBefore: true } : {}),
       }),
     ),

@@ -22,6 +22,7 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
 import { movesOff } from '../drain/plan.ts';
 
 export interface DelNodeRequest {
@@ -108,10 +109,7 @@ function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: reado
       }
       promised.set(master.id, (promised.get(master.id) ?? 0) + 1);
       return {
-        kind: 'replicate',
-        node: refTo(replica),
-        master: refTo(master),
-        formerMasterId: leaving.id,
+        ...replicateStep(replica, master),
         // A replica follows its master's last slot to the new owner by itself.
         ...(takerIds.length === 0 ? {} : { passingMasterIds: [...takerIds] }),
       };

@@ -3,14 +3,7 @@
  * as far as their memory limits allow. Pure.
  */
 
-import {
-  answeringNodes,
-  type ClusterNode,
-  inOrder,
-  nameOfNode,
-  nodeById,
-  type Topology,
-} from '../../cluster/topology.ts';
+import { type ClusterNode, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { pickSlots } from '../../plan/pick-slots.ts';
@@ -25,6 +18,7 @@ import {
 import { type Room, withinRoom } from '../../plan/room.ts';
 import { filledUp } from '../../plan/share-out.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
@@ -47,13 +41,7 @@ export function planDrain(topology: Topology, { nodeId, options }: DrainRequest,
     moves.length > 0 && node.view?.settings?.get('cluster-allow-replica-migration') === 'yes';
   const around = (allow: boolean): Step[] =>
     wouldFollow ? [{ kind: 'replica-migration', node: refTo(node), allow }] : [];
-  const reachable = answeringNodes(topology);
-  const steps: Step[] = [
-    ...around(false),
-    ...moves,
-    ...around(true),
-    { kind: 'wait-agreement', nodes: reachable.map(refTo), roles: true },
-  ];
+  const steps: Step[] = [...around(false), ...moves, ...around(true), agreementOf(topology, { roles: true })];
   return plainPlan('drain', topology.seed, steps, options);
 }
 

@@ -1,5 +1,4 @@
 /** Plans the failovers that free a host or zone of its masters, or spread the masters again. Pure. */
-
 import { seedsOf } from '../../cluster/remedy.ts';
 import {
   type Choice,
@@ -9,16 +8,11 @@ import {
   type Promotion,
   spreadingPromotions,
 } from '../../cluster/spread.ts';
-import {
-  answeringNodes,
-  type ClusterNode,
-  inOrder,
-  nameOfNode,
-  type Topology,
-} from '../../cluster/topology.ts';
+import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 
 /** `awayFrom`: a host, or the availability-zone of some nodes. */
 export type PlacementRequest = { readonly awayFrom: string } | { readonly spread: true };
@@ -55,10 +49,10 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
 
 /** One failover at a time: a master votes only once in each epoch. */
 function planOf(topology: Topology, promotions: readonly Promotion[]): PlainPlan {
-  const nodes = answeringNodes(topology).map(refTo);
-  const steps: Step[] = promotions.flatMap(({ master, replica }): Step[] => [
+  const wait = agreementOf(topology, { roles: true });
+  const steps = promotions.flatMap(({ master, replica }): Step[] => [
     { kind: 'failover', replica: refTo(replica), master: refTo(master), way: 'manual' },
-    { kind: 'wait-agreement', nodes, roles: true },
+    wait,
   ]);
   return plainPlan('failover', topology.seed, steps);
 }

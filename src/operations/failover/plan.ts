@@ -17,6 +17,7 @@ import {
 import { TribError } from '../../core/errors.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 
 export interface FailoverRequest {
   readonly replicaId: string;
@@ -51,7 +52,7 @@ function waitingSteps(topology: Topology, replica: ClusterNode, master: ClusterN
     !hasForgotten &&
     allAgreeAboutSlots(viewsOf(topology)) &&
     nodes.every((node) => node.importing.length === 0 && (isUp(node) || node.role === 'replica'));
-  if (canAgree) return [{ kind: 'wait-agreement', nodes: nodes.map(refTo), roles: true }];
+  if (canAgree) return [agreementOf(topology, { roles: true })];
   const peers = peersOf(topology, replica).map(refTo);
   return peers.length === 0
     ? []

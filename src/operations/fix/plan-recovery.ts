@@ -8,6 +8,7 @@ import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
 
 /** Throws a TribError ("unsafe") if the operator has to act first. Its hint is the advice of `trib check`. */
 export function refuseRecovery(topology: Topology, recovery: Recovery, withUnreachable: boolean): void {
@@ -83,14 +84,7 @@ export function recoverySteps(
     ...(reconnect === undefined ? [] : [meeting]),
     ...notices,
     ...adoptions,
-    ...rehomings.map(
-      ({ replica, master }): Step => ({
-        kind: 'replicate',
-        node: refTo(replica),
-        master: refTo(master),
-        formerMasterId: replica.masterId ?? '',
-      }),
-    ),
+    ...rehomings.map(({ replica, master }) => replicateStep(replica, master)),
     ...removals,
     ...ghosts.map((ghost) => forgetting(ghost, nodes)),
   ];

@@ -12,7 +12,6 @@
  * Source of the cases: redis-cli.c clusterManagerFixOpenSlot, clusterManagerFixSlotsCoverage,
  * clusterManagerFixMultipleSlotOwners; how nodes treat claims: cluster.c clusterUpdateSlotsConfigWith.
  */
-
 import {
   answeringMasters,
   claimantsBySlot,

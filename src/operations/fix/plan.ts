@@ -8,12 +8,13 @@
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsLeftOnReplicas } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
-import { answeringNodes, type ClusterNode, type Topology } from '../../cluster/topology.ts';
+import type { ClusterNode, Topology } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { type MoveOptions, type Plan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { shareOut } from '../../plan/share-out.ts';
 import { cancelFailedMigrations } from '../../plan/steps/cancel-migration.ts';
 import { rollBackSteps } from '../../plan/steps/roll-back.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { recoverySteps, refuseRecovery } from './plan-recovery.ts';
 import { judge, Picture, type Verdict } from './plan-slot.ts';
@@ -70,8 +71,7 @@ export function planFix(topology: Topology, facts: SlotFacts, request: FixReques
 }
 
 function planOf(topology: Topology, steps: readonly Step[], { options }: FixRequest, waits = true): Plan {
-  const nodes = answeringNodes(topology).map(refTo);
-  const wait: Step = { kind: 'wait-agreement', nodes, roles: false };
+  const wait = agreementOf(topology, { roles: false });
   // Atomic migration does not accept open slots.
   return plainPlan('fix', topology.seed, waits ? [...steps, wait] : [], { ...options, engine: 'migrate' });
 }

@@ -20,8 +20,7 @@ import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../.
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Context } from '../../runtime/context.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
-import { note, warning } from '../../runtime/events.ts';
+import { type Finished, note, type TribEvent, warning } from '../../runtime/events.ts';
 import {
   type ExternalMigrations,
   findExternalMigrations,

@@ -1,5 +1,4 @@
 /** Plans the import of keys from a server outside the cluster. Pure. */
-
 import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
@@ -30,19 +29,14 @@ export function planImport(
   const keys = databases.reduce((sum, { keys: count }) => sum + count, 0);
   const numbers = databases.map(({ database }) => database);
   const onlyFirst = numbers.every((database) => database === 0);
-  const steps: Step[] =
-    keys === 0
-      ? []
-      : [
-          {
-            kind: 'import-keys',
-            source: { host, port },
-            sourceId,
-            masters,
-            copy,
-            keys,
-            ...(onlyFirst ? {} : { databases: fromDb === undefined ? numbers : { from: fromDb } }),
-          },
-        ];
-  return plainPlan('import', topology.seed, steps, options);
+  const step: Step = {
+    kind: 'import-keys',
+    source: { host, port },
+    sourceId,
+    masters,
+    copy,
+    keys,
+    ...(onlyFirst ? {} : { databases: fromDb === undefined ? numbers : { from: fromDb } }),
+  };
+  return plainPlan('import', topology.seed, keys === 0 ? [] : [step], options);
 }

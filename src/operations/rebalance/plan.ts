@@ -4,7 +4,7 @@
  * clusterManagerCommandRebalance.
  */
 
-import { answeringNodes, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { balance, type Weighted } from '../../plan/balance.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
@@ -20,6 +20,7 @@ import {
 } from '../../plan/plan.ts';
 import { type Room, weightedByLimits } from '../../plan/room.ts';
 import { moveStep } from '../../plan/steps/move-slots.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 
 export interface RebalanceRequest {
@@ -52,9 +53,8 @@ export function planRebalance(
     weighted.map(({ node }) => node),
     'rebalancing',
   );
-  const reachable = answeringNodes(topology);
   const steps: Step[] = transfers.map(moveStep);
-  if (steps.length > 0) steps.push({ kind: 'wait-agreement', nodes: reachable.map(refTo), roles: false });
+  if (steps.length > 0) steps.push(agreementOf(topology, { roles: false }));
   return {
     version: PLAN_VERSION,
     operation: 'rebalance',

@@ -2,7 +2,6 @@
  * Plans how a new, empty node replaces another, which leaves. To replace a master with slots, the new node becomes
  * its replica and is promoted. Pure.
  */
-
 import {
   answeringNodes,
   type ClusterNode,

@@ -1,9 +1,10 @@
 /** Plans how given slots move to one master, from whichever masters own them. Pure. */
-import { answeringNodes, inOrder, slotOwners, type Topology } from '../../cluster/topology.ts';
+import { inOrder, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
-import { type MoveOptions, PLAN_VERSION, type ReshardPlan, refTo, type Step } from '../../plan/plan.ts';
+import { type MoveOptions, PLAN_VERSION, type ReshardPlan } from '../../plan/plan.ts';
 import { moveStep } from '../../plan/steps/move-slots.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRange, isSlot, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { masterWith } from './plan.ts';
@@ -43,7 +44,7 @@ export function planRange(topology: Topology, { ranges, targetId, options }: Ran
     .map((source) => ({ source, target, slots: moving.filter((slot) => owners[slot] === source) }))
     .filter(({ slots }) => slots.length > 0);
   refuseTransfers(topology, transfers, [target], 'resharding');
-  const wait: Step = { kind: 'wait-agreement', nodes: answeringNodes(topology).map(refTo), roles: false };
+  const wait = agreementOf(topology, { roles: false });
   return {
     version: PLAN_VERSION,
     operation: 'reshard',

@@ -3,17 +3,12 @@
  * gives in proportion to its slots, the lowest first. Source: redis-cli.c clusterManagerComputeReshardTable.
  */
 import { openBetween } from '../../cluster/open-slots.ts';
-import {
-  answeringNodes,
-  type ClusterNode,
-  mastersOf,
-  nodeById,
-  type Topology,
-} from '../../cluster/topology.ts';
+import { type ClusterNode, mastersOf, nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
-import { type MoveOptions, PLAN_VERSION, type ReshardPlan, refTo, type Step } from '../../plan/plan.ts';
-import { moveStep } from '../../plan/steps/move-slots.ts';
+import { type MoveOptions, PLAN_VERSION, type ReshardPlan, type Step } from '../../plan/plan.ts';
+import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
+import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
@@ -23,12 +18,6 @@ export interface ReshardRequest {
   /** "all": all other masters with slots. */
   readonly sourceIds: readonly string[] | 'all';
   readonly options: MoveOptions;
-}
-
-/** Slots that one source gives, ascending. */
-interface Share {
-  readonly source: ClusterNode;
-  readonly slots: readonly number[];
 }
 
 /** Throws a TribError: "usage" if the request is invalid for this cluster, "unsafe" if the cluster has a problem. */
@@ -43,9 +32,7 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
   const moves = sources.map((source) => ({ source, target }));
   refuseMoves(topology, moves, 'resharding');
   const shares = divideAmong(sources, target, request.slots);
-  const steps: Step[] = shares
-    .filter(({ slots }) => slots.length > 0)
-    .map(({ source, slots }) => moveStep({ source, target, slots }));
+  const steps: Step[] = shares.filter(({ slots }) => slots.length > 0).map(moveStep);
   if (steps.length === 0) {
     throw new TribError(
       'usage',
@@ -55,8 +42,7 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
       },
     );
   }
-  const reachable = answeringNodes(topology);
-  steps.push({ kind: 'wait-agreement', nodes: reachable.map(refTo), roles: false });
+  steps.push(agreementOf(topology, { roles: false }));
   return {
     version: PLAN_VERSION,
     operation: 'reshard',
@@ -100,7 +86,7 @@ export function masterWith(topology: Topology, id: string): ClusterNode {
  * The share of each source, most slots first: proportional, rounded up for the first and down for the others, in
  * single precision like redis-cli. Slots that are already open between a source and the target go first.
  */
-function divideAmong(sources: readonly ClusterNode[], target: ClusterNode, slots: number): Share[] {
+function divideAmong(sources: readonly ClusterNode[], target: ClusterNode, slots: number): Transfer[] {
   const total = sources.reduce((sum, { slotCount }) => sum + slotCount, 0);
   const sorted = [...sources].sort((a, b) => b.slotCount - a.slotCount);
   let left = slots;
@@ -111,6 +97,6 @@ function divideAmong(sources: readonly ClusterNode[], target: ClusterNode, slots
     const closed = [...SlotSet.fromRanges(source.slots)].filter((slot) => !open.has(slot));
     const given = [...open, ...closed].slice(0, Math.max(share, open.size));
     left = Math.max(0, left - given.length);
-    return { source, slots: given.sort((a, b) => a - b) };
+    return { source, target, slots: given.sort((a, b) => a - b) };
   });
 }

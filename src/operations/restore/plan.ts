@@ -4,8 +4,7 @@ import { slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Selection } from '../../core/selection.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
-import type { VerifiedFile } from '../../plan/steps/restore-files.ts';
-import { type FoundFile, librariesIn } from '../../plan/steps/restore-files.ts';
+import { type FoundFile, librariesIn, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 
 export interface RestoreRequest {
   readonly files: readonly FoundFile[];

@@ -2,7 +2,6 @@
  * Plans how a cluster reaches a layout: new nodes join, replicas are promoted where masters change, slots move,
  * replicas get their masters, and unwanted nodes leave. Pure.
  */
-
 import { isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
 import {
   answeringNodes,
@@ -23,6 +22,7 @@ import {
   type Step,
 } from '../../plan/plan.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
+import { replicateStep } from '../../plan/steps/replicate.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
@@ -60,7 +60,7 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
     ...cluster.nodes.filter(({ view, id }) => view !== undefined && !leaving.some((node) => node.id === id)),
     ...joining.map(({ node }) => node),
   ].map(refTo);
-  const waitForAll = (roles: boolean): Step => ({ kind: 'wait-agreement', nodes: all, roles });
+  const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
   const work: Step[][] = [
     joinSteps(found, roster, all),
     roster.failovers.map(({ replica, master }) => ({
@@ -82,7 +82,7 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
       joining.map(({ node }) => node),
     ),
   ];
-  const steps: Step[] = work.flatMap((steps) => (steps.length === 0 ? [] : [...steps, waitForAll(true)]));
+  const steps = work.flatMap((part) => (part.length === 0 ? [] : [...part, waitForAll]));
   return plainPlan('topology', seedOf(request.layout, roster, cluster), steps, request.options);
 }
 
@@ -158,10 +158,7 @@ function replicaSteps(
     const passing = new Set([...(follows === undefined ? [] : [follows]), ...(wanders ? takers : [])]);
     return [
       {
-        kind: 'replicate',
-        node: refTo(own),
-        master: refTo(master),
-        formerMasterId: own.masterId ?? '',
+        ...replicateStep(own, master),
         ...(passing.size === 0 ? {} : { passingMasterIds: [...passing] }),
         ...(drained.has(own.id) ? { drainedBefore: true } : {}),
       },

@@ -1,5 +1,4 @@
 /** Plans the step that moves slots with their keys between two masters. */
-
 import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, nodeById, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';

@@ -1,7 +1,7 @@
 /** Plans the step that makes a node a replica. */
 import * as v from 'valibot';
-import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
-import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { type ClusterNode, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { type NodeRef, nameOfRef, on, refTo, type StepKind } from './step-kind.ts';
 
 export interface Replicate {
   readonly kind: 'replicate';
@@ -13,6 +13,14 @@ export interface Replicate {
   readonly passingMasterIds?: readonly string[];
   /** True for a master whose slots move away before this step. */
   readonly drainedBefore?: boolean;
+}
+
+export function replicateStep(
+  node: ClusterNode,
+  master: ClusterNode,
+  formerMasterId = node.masterId ?? '',
+): Replicate {
+  return { kind: 'replicate', node: refTo(node), master: refTo(master), formerMasterId };
 }
 
 export const replicateKind: StepKind<Replicate> = {

@@ -1,5 +1,4 @@
 /** Plans the step that waits until a replica is synchronized with its master. */
-
 import { type NodeRef, nameOfRef, type StepKind } from './step-kind.ts';
 import { onlyWaits } from './waits.ts';
 

@@ -1,5 +1,6 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
-import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
+import { answeringNodes, type Topology } from '../../cluster/topology.ts';
+import { type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
@@ -13,6 +14,11 @@ export interface WaitAgreement {
 export interface WaitServing {
   readonly kind: 'wait-serving';
   readonly nodes: readonly NodeRef[];
+}
+
+/** The step that waits for all nodes that answer. */
+export function agreementOf(topology: Topology, { roles }: Pick<WaitAgreement, 'roles'>): WaitAgreement {
+  return { kind: 'wait-agreement', nodes: answeringNodes(topology).map(refTo), roles };
 }
 
 /** What the kinds that only wait have in common: they need no rights, and change nothing. */

@@ -5,16 +5,16 @@
  */
 import { ByteReader } from '../../core/bytes.ts';
 import { SLOT_BITMAP_BYTES } from '../slots/slot-set.ts';
-import type {
-  BusHeader,
-  BusMessage,
-  ForgottenNode,
-  GossipEntry,
-  MessageBody,
-  PingBody,
-  PublishBody,
+import {
+  BusError,
+  type BusHeader,
+  type BusMessage,
+  type ForgottenNode,
+  type GossipEntry,
+  type MessageBody,
+  type PingBody,
+  type PublishBody,
 } from './message.ts';
-import { BusError } from './message.ts';
 import {
   at,
   EXTENSION_HEADER_BYTES,

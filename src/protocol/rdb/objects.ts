@@ -2,7 +2,6 @@
  * Lists the RDB type numbers with their names and decoders, and encodes values. Types without a decoder are listed so
  * that the error can name them. Source: Redis rdb.h, Valkey rdb.h.
  */
-
 import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
 import {
   readExpiringHash,

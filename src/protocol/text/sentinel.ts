@@ -2,7 +2,6 @@
  * Parses the replies of SENTINEL MASTERS, SENTINELS and REPLICAS: a list of field names and values for each instance.
  * Source: https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel.
  */
-
 import type { Address } from './addresses.ts';
 import { fieldsOf } from './fields.ts';
 

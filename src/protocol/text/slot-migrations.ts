@@ -3,7 +3,6 @@
  * STATUS of Redis 8.4 and newer.
  * Source: valkey cluster_migrateslots.c clusterCommandGetSlotMigrations, https://redis.io/commands/cluster-migration.
  */
-
 import type { SlotRange } from '../slots/slot-set.ts';
 import { fieldsOf } from './fields.ts';
 import { type InfoFields, infoNumber } from './info.ts';

@@ -1,5 +1,4 @@
 /** Keeps one guard for each master that receives keys during a plan. */
-
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { getOrAdd } from '../../core/collections.ts';

@@ -2,7 +2,6 @@
  * Encodes the messages between running jobs and processes that query them: JSON on Pub/Sub channels of the cluster.
  * Anyone can publish there, so malformed messages are ignored.
  */
-
 import * as v from 'valibot';
 import { integer, tryParseJson } from '../../core/schema.ts';
 import { type PlanOperation, planOperations } from '../../plan/plan.ts';

@@ -7,8 +7,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
-import type { Clock } from '../../core/clock.ts';
-import { within } from '../../core/clock.ts';
+import { type Clock, within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
 import { systemRandom } from '../../core/random.ts';
 import {

@@ -1,7 +1,5 @@
 /** Computes from INFO commandstats how much of a master's time trib and other clients have used. Pure. */
-
-import type { InfoFields } from '../../protocol/text/info.ts';
-import { type CommandStats, commandStats } from '../../protocol/text/info.ts';
+import { type CommandStats, commandStats, type InfoFields } from '../../protocol/text/info.ts';
 
 /**
  * What trib sends for any job, what MIGRATE sends to its target, and the commands of replicas and of monitoring. The

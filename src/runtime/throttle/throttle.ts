@@ -1,5 +1,4 @@
 /** Makes an operation give way to the other clients of the masters that it loads. Nothing here throws by itself. */
-
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Occupancy } from '../../client/occupancy.ts';
 import type { Clock } from '../../core/clock.ts';

@@ -5,14 +5,12 @@
  * loses a slot first drops its claim and imports the slot, which makes it ignore claims; and a master only takes
  * slots that no other claims. Source: Redis 7.0 cluster.c clusterUpdateSlotsConfigWith, clusterCommand.
  */
-
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import type { DropClaim, NodeRef, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
@@ -69,7 +67,7 @@ export async function takeSlots(
 }
 
 async function mayTakeUnclaimed(client: NodeClient): Promise<boolean> {
-  const info = parseInfo(String(await client.demand(['INFO', 'server'], { repeatable: true })));
+  const info = await client.info('server');
   return hasTrait(versionOf(info), 'takes-unclaimed-imports');
 }
 

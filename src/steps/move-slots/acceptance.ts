@@ -3,6 +3,7 @@
  * source uses, or is an older server that cannot read the source's payloads. Such slots would stay open.
  */
 import { type Command, ReplyError } from '../../client/command.ts';
+import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { brandedVersion, isAccessDenied, isBundledNode } from '../../protocol/text/server-replies.ts';
@@ -60,7 +61,7 @@ async function accepts({ step, target }: Ends, slot: number, key: Buffer, payloa
 
 function lacksDatabases({ source, target }: Ends, lacking: readonly number[]): TribError {
   const [from, to] = [source, target].map(({ address }) => formatAddress(address));
-  const names = `database${lacking.length > 1 ? 's' : ''} ${lacking.join(', ')}`;
+  const names = listOf('database', lacking);
   return new TribError('unsafe', `${from} has keys in ${names}, which ${to} does not have.`, {
     hint: `None of its slots were moved. Set cluster-databases of ${to} as on ${from}, then restart ${to}.`,
   });

@@ -3,10 +3,11 @@
  * whether MIGRATE can be used instead.
  */
 import type { NodeClient } from '../../client/node-client.ts';
+import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
 import {
   brandedVersion,
   cannotReachSource,
@@ -97,7 +98,7 @@ export function migrationDenied(
 export async function refuseOtherDatabases(ends: Ends, slots: readonly SlotRange[]): Promise<void> {
   const others = (await databasesOf(ends.source)).filter((database) => database !== 0);
   if (others.length === 0) return;
-  const names = `database${others.length > 1 ? 's' : ''} ${others.join(', ')}`;
+  const names = listOf('database', others);
   throw migrationFailure(
     ends,
     slots,
@@ -124,7 +125,7 @@ export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[])
 
 /** How often the node closed a connection because its output buffer exceeded the limit. */
 export async function bufferOverruns(client: NodeClient): Promise<number> {
-  const info = parseInfo(String(await client.demand(['INFO', 'stats'], { repeatable: true })));
+  const info = await client.info('stats');
   return infoNumber(info, 'client_output_buffer_limit_disconnections') ?? 0;
 }
 

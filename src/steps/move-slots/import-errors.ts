@@ -2,9 +2,7 @@
  * Watches a target whose atomic import drops the writes that it refuses, and takes the slots anyway. The server counts
  * each of them in unexpected_error_replies.
  */
-
-import type { SlotRange } from '../../protocol/slots/slot-set.ts';
-import { formatRanges } from '../../protocol/slots/slot-set.ts';
+import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';

@@ -11,7 +11,6 @@
  * the slot; but for the last slot of a move it learns from gossip, which clears its bits. See close.ts for when the
  * target may take slots.
  */
-
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';

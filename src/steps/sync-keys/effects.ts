@@ -2,7 +2,6 @@
  * Tells from a command in a replication stream what may have changed. It may name too much, which only costs a read,
  * but never too little. Pure.
  */
-
 import type { Reply } from '../../client/command.ts';
 import { isSlot, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { allSlots, type Position } from '../../transfer/live/shard.ts';

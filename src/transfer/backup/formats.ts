@@ -3,7 +3,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import { rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
 
@@ -20,8 +20,7 @@ export interface ServerFormat {
 export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promise<ServerFormat[]> {
   const formats = await Promise.all(
     nodes.map(async (node) => {
-      const reply = await pool.at(node).demand(['INFO', 'server'], { repeatable: true });
-      const info = parseInfo(String(reply));
+      const info = await pool.at(node).info('server');
       const payloadVersion = (await readsAllFormats(pool, node, info))
         ? VALKEY_RDB_VERSION
         : rdbVersionOf(versionOf(info));

@@ -2,7 +2,6 @@
  * Checks before a restore whether the cluster can hold the keys of a file: their databases, types and modules.
  * Reports the keys that it cannot hold with the reason.
  */
-
 import { ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/topology.ts';

@@ -3,21 +3,14 @@
  * this version of trib does not know, its checksum decides.
  */
 import { createReadStream } from 'node:fs';
+import type { BackupFile } from '../../plan/backup-manifest.ts';
 import { RdbChecksumError, RdbError, RdbUnknownContent } from '../../protocol/rdb/errors.ts';
 import { RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
 import { RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 
-export interface Verification {
-  readonly rdbVersion: number;
-  /** Keys in all databases; for a file that could not be parsed, as it states them. */
-  readonly keys: number;
-  /** Those outside the slots of the master; absent if none was found. */
-  readonly strayKeys?: number;
-  /** For a file in an unknown format: how far it was verified, and how to load it. */
-  readonly warning?: string;
-}
+export type Verification = Pick<BackupFile, 'rdbVersion' | 'keys' | 'strayKeys' | 'warning'>;
 
 export const howToLoadUnknown =
   'Use a newer trib, or start a server of the version that wrote the file with a copy of it as dump.rdb and run trib import from there.';

@@ -2,7 +2,6 @@
  * Judges the bytes after the end of an RDB file. redis-cli does not truncate a file that it overwrites, so the rest of a
  * longer one may follow the checksum, and servers ignore it. Commands or another RDB file there are data.
  */
-
 import { basename } from 'node:path';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';

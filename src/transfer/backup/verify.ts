@@ -2,7 +2,6 @@
  * Verifies RDB files before a restore: first their checksums, then every item. A truncated, damaged or unsupported
  * file is refused before the first key is written. Only reads.
  */
-
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';

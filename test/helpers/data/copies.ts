@@ -1,5 +1,4 @@
 /** Compares data sets of all types by the DUMP and expiry of every key, on one or several servers. */
-
 import {
   decodeObject,
   isSameObject,

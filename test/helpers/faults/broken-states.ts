@@ -2,7 +2,6 @@
  * Enumerates all inconsistent states of a slot on three masters (which masters own it, which have it open, and which
  * keys with which values are on which master), and creates them on a real cluster, many slots at a time.
  */
-
 import { keySlot, SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';

@@ -1,5 +1,4 @@
 /** Shows a group of Sentinels on a terminal: its problems, its nodes, and a summary. */
-
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import { type Group, nameOf, watchersOf } from '../../../sentinel/group.ts';
 import type { Session } from '../../session.ts';

@@ -2,7 +2,6 @@
  * Queries one node for values that change every second. Requests only the necessary sections of INFO, which takes a
  * server about half the time of a full INFO.
  */
-
 import { type Command, ReplyError, refusal } from '../../../client/command.ts';
 import type { NodeClient } from '../../../client/node-client.ts';
 import type { Clock } from '../../../core/clock.ts';

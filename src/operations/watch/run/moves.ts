@@ -5,8 +5,13 @@
  * A tool may open and close many slots between two samples, so the number of moved keys is estimated from changes of
  * owners: a slot counts with its last known number of keys, or else with the average of its source.
  */
-import type { MeasuredMigration } from '../../../cluster/topology.ts';
-import { countSlots, nodeById, slotOwners, type Topology } from '../../../cluster/topology.ts';
+import {
+  countSlots,
+  type MeasuredMigration,
+  nodeById,
+  slotOwners,
+  type Topology,
+} from '../../../cluster/topology.ts';
 import type { Sample } from './sample.ts';
 
 export interface MoveState {
