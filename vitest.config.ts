@@ -1,21 +1,50 @@
-import { defineConfig } from 'vitest/config';
-import { filesWithNeeds, unitFiles } from './test/tiers/files.ts';
-import { allNeeds } from './test/tiers/needs.ts';
+import { defineConfig, type Plugin } from 'vitest/config';
+import { knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
+
+/** Applies TRIB_ENGINES to one project; the option --tagsFilter would apply to all. */
+const selectEngines: Plugin = {
+  name: 'select-engines',
+  configureVitest({ project }) {
+    if (selectedEngines !== undefined) project.config.tagsFilter = tagsFilterFor(selectedEngines);
+  },
+};
 
 export default defineConfig({
   test: {
-    // The tiers; docs/development.md explains them.
+    // The tiers; CONTRIBUTING.md explains them.
     projects: [
       {
         extends: true,
-        test: { name: 'unit', include: unitFiles, setupFiles: ['test/tiers/no-processes.ts'] },
+        test: {
+          name: 'unit',
+          provide: { tier: 'unit' },
+          include: ['test/**/*.unit.test.ts'],
+          setupFiles: ['test/tiers/no-processes.ts'],
+        },
       },
-      { extends: true, test: { name: 'bundled', include: ['test/**/*.test.ts'], exclude: unitFiles } },
-      { extends: true, test: { name: 'servers', include: filesWithNeeds() } },
+      {
+        extends: true,
+        test: {
+          name: 'bundled',
+          provide: { tier: 'bundled' },
+          include: ['test/**/*.test.ts'],
+          exclude: ['test/**/*.{unit,servers}.test.ts'],
+        },
+      },
+      {
+        extends: true,
+        plugins: [selectEngines],
+        test: {
+          name: 'servers',
+          provide: { tier: 'servers' },
+          include: ['test/**/*.{servers,engines}.test.ts'],
+          setupFiles: ['test/tiers/no-repeats.ts'],
+        },
+      },
     ],
-    tags: allNeeds.map((name) => ({ name })),
-    reporters: ['./test/tiers/reporter.ts'],
-    runner: 'test/tiers/runner.ts',
+    tags: knownServers.map((name) => ({ name })),
+    // TRIB_ENGINES can leave a file without tests.
+    passWithNoTests: selectedEngines !== undefined,
     setupFiles: ['test/helpers/programs/private-state.ts', 'test/helpers/programs/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,

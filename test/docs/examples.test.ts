@@ -1,15 +1,6 @@
-import { readdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { readExamples } from './read-examples.ts';
+import { pages } from './examples.shared.ts';
 import { isNotRun, notRun, scenes } from './scenes.ts';
-import { testPage } from './test-page.ts';
-
-const docs = resolve(import.meta.dirname, '../../docs');
-const pages = ['README.md', ...readdirSync(docs).map((name) => join('docs', name))]
-  .filter((page) => page.endsWith('.md'))
-  .map((page) => ({ page, examples: readExamples(page) }))
-  .filter(({ examples }) => examples.length > 0);
 
 describe('the tables of this test', () => {
   it('name only examples that are in the documentation', () => {
@@ -35,7 +26,3 @@ describe('the tables of this test', () => {
     expect(unused).toEqual([]);
   });
 });
-
-// commands.test.ts has the examples of docs/commands.md.
-for (const { page, examples } of pages)
-  if (page !== 'docs/commands.md' && examples.some(({ key }) => !isNotRun(page, key))) testPage(page);

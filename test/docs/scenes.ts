@@ -13,27 +13,31 @@ import {
 const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
 const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
 const awayFrom = 'trib failover 10.0.0.1:6379 --away-from 10.0.0.2';
-const needsHosts = 'needs several hosts; test/operations/membership/placement.test.ts has them';
+const needsHosts = 'needs several hosts; test/operations/membership/placement.servers.test.ts has them';
 
 /** Examples that are not run, with the reason. An entry that no longer occurs on its page fails the test. */
 export const notRun: readonly (readonly [page: string, example: string, reason: string])[] = [
   ['README.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
   ['README.md', 'npm install --global ./trib-0.2.0.tgz', 'changes this machine, and needs the network'],
   ['README.md', 'npm install --save-dev ../trib/trib-0.2.0.tgz', 'needs the network'],
-  ['README.md', 'npm install --global "$(npm pack --silent git+URL)"', 'npm run test:installs runs it'],
-  ['README.md', 'npm install --save-dev git+URL', 'npm run test:installs runs it'],
+  [
+    'README.md',
+    'npm install --global "$(npm pack --silent git+URL)"',
+    'npm run test:long -- installs runs it',
+  ],
+  ['README.md', 'npm install --save-dev git+URL', 'npm run test:long -- installs runs it'],
   ['README.md', 'npm ci && npm test', 'needs the network; .ci/run runs it'],
   [
     'docs/local-clusters.md',
     'yaml 1',
     'is for a CI service; the console examples above it run the same commands',
   ],
-  ['docs/ci.md', 'yaml 1', 'is for GitHub; test/ci/action.test.ts runs the steps of the action'],
+  ['docs/ci.md', 'yaml 1', 'is for GitHub; test/ci/action.servers.test.ts runs the steps of the action'],
   ['docs/ci.md', 'npm ci && npm pack', 'installs packages, which needs the network'],
   [
     'docs/ci.md',
     'docker build --tag REGISTRY/trib .',
-    'needs Docker; test/ci/dockerfile.test.ts runs its instructions',
+    'needs Docker; test/ci/dockerfile.servers.test.ts runs its instructions',
   ],
   ['docs/ci.md', 'yaml 2', 'is for GitHub'],
   ['docs/upgrades.md', restartBySsh, needsMachines],
@@ -51,10 +55,10 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
   ],
   ['docs/administration.md', awayFrom, needsHosts],
   ['docs/commands.md', awayFrom, needsHosts],
-  ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.test.ts runs its command'],
-  ['docs/ci.md', 'yaml 4', 'is for Kubernetes; test/e2e/clusters/start-up.test.ts runs its command'],
-  ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.test.ts'],
-  ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.test.ts'],
+  ['docs/ci.md', 'yaml 3', 'is for Docker; test/e2e/clusters/start-up.engines.test.ts runs its command'],
+  ['docs/ci.md', 'yaml 4', 'is for Kubernetes; test/e2e/clusters/start-up.engines.test.ts runs its command'],
+  ['docs/safety.md', 'text 1', 'is run by test/engine/acl-users.servers.test.ts'],
+  ['docs/safety.md', 'text 2', 'is run by test/engine/acl-users.servers.test.ts'],
 ];
 
 const remote = addresses('10.0.0.', 6, 6379);

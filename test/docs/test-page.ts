@@ -10,7 +10,7 @@ import { DocShell } from './shell.ts';
 export function testPage(page: string): void {
   const { engine = 'redis-server', steps = {} } = scenes[page] ?? {};
   const examples = readExamples(page);
-  describe(`the examples of ${page}`, needs('tmux', 'redis-server', engine), () => {
+  describe(`the examples of ${page}`, needs('redis-server', engine), () => {
     let shell: DocShell;
     let player: Player;
     beforeAll(() => {

@@ -1,50 +1,15 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { check, type Finding, fix, type TribEvent } from '../../src/index.ts';
+import { fix } from '../../src/index.ts';
 import { watch } from '../../src/operations/watch/run/watch.ts';
-import { type ClusterOptions, startCluster, startSentinel, type TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { startSentinel, type TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
-
-async function started(options: ClusterOptions) {
-  const cluster = await startCluster(options);
-  onTestFinished(() => cluster.stop());
-  const owner = cluster.masterOf('key');
-  return { cluster, owner, other: cluster.masters.find((node) => node !== owner) as TestNode };
-}
-
-async function run(operation: AsyncGenerator<TribEvent>): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
-  for await (const event of operation) events.push(event);
-  return events;
-}
-
-async function problems(
-  options: Parameters<typeof check>[0],
-): Promise<Pick<Finding, 'severity' | 'message' | 'cure'>[]> {
-  return (await run(check(options)))
-    .flatMap((event) =>
-      event.type === 'checked' || event.type === 'group-checked' ? [...event.findings] : [],
-    )
-    .filter(({ severity }) => severity !== 'note');
-}
+import { paused, problems, run, started } from './diagnosis.shared.ts';
 
 async function watchedOnce(seed: TestNode): Promise<string[]> {
   for await (const { findings } of watch({ seeds: [seed], intervalMs: 1000, checksFirst: true }))
     return findings.filter(({ severity }) => severity !== 'note').map(({ message }) => message);
   throw new Error('no state');
 }
-
-const paused = { severity: 'error', message: expect.stringContaining('holds writes: it is paused') };
-
-describeOn(allEngines, (engine) => {
-  it('check reports a paused master', async () => {
-    const { owner, other } = await started(on(engine));
-    await owner.call('CLIENT', 'PAUSE', 600_000, 'WRITE');
-    expect(await problems({ seeds: [other] })).toMatchObject([paused]);
-    await owner.call('CLIENT', 'UNPAUSE');
-    expect(await problems({ seeds: [other] })).toEqual([]);
-  });
-});
 
 it('check reports a paused master of Sentinels', async () => {
   const group = await startSentinel();

@@ -1,56 +1,7 @@
 /** Imports that meet a value which the cluster rejects, or a source that denies what the deletion of a key needs. */
 import { expect, it, onTestFinished } from 'vitest';
-import { type ImportOptions, importKeys } from '../../src/operations/import/run.ts';
-import { defaultMoveOptions } from '../../src/plan/plan.ts';
-import { objectOfPayload, payloadOf, type RawObject } from '../../src/protocol/rdb/raw-object.ts';
-import { type ClusterOptions, startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { needs, on } from '../helpers/servers/engines.ts';
-import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
-
-async function startMaster(options: ClusterOptions = {}): Promise<TestCluster> {
-  const cluster = await startCluster({ masters: 1, ...options });
-  onTestFinished(() => cluster.stop());
-  return cluster;
-}
-
-async function importFrom(
-  cluster: TestCluster,
-  { port }: Standalone,
-  options: Partial<ImportOptions> = {},
-): Promise<void> {
-  const source = { host: '127.0.0.1', port };
-  for await (const _ of importKeys({ seeds: cluster.addresses, source, ...options }));
-}
-
-for (const [title, copy, replace] of [
-  ['', false, false],
-  [' with --copy', true, false],
-  [' with --replace', false, true],
-] as const)
-  it(
-    `An import${title} names a rejected value, and carries all others`,
-    needs('redis-server', 'redis-8.8'),
-    async () => {
-      const cluster = await startMaster(on('redis-8.8'));
-      const source = await startStandalone('redis-server');
-      onTestFinished(() => source.stop());
-      for (const id of ['1-1', '1-2', '1-3']) await source.client.text('XADD', 'bad', id, 'f', 'v');
-      // Redis 7.0 accepts a stream whose stored length is wrong; Redis 8.8 does not.
-      const { type, body } = objectOfPayload(
-        (await source.client.call('DUMP', 'bad')) as Buffer,
-      ) as RawObject;
-      body[body.indexOf('\xff\x03\x01\x03', 0, 'latin1') + 1] = 2;
-      await source.client.text('RESTORE', 'bad', 0, payloadOf({ type, body }), 'REPLACE');
-      await source.client.text('DEBUG', 'POPULATE', 3000);
-      for (const _ of ['first', 'again']) {
-        await expect(
-          importFrom(cluster, source, { copy, moveOptions: { ...defaultMoveOptions, replace } }),
-        ).rejects.toThrow(/1 key\(s\) have a value that the cluster rejects.*\n +- bad$/);
-        expect(await cluster.masterOf('bad').call('DBSIZE')).toBe(3000);
-        expect(await source.client.text('DBSIZE')).toBe(copy ? '3001' : '1');
-      }
-    },
-  );
+import { startStandalone } from '../helpers/servers/standalone.ts';
+import { importFrom, startMaster } from './import-rejected.shared.ts';
 
 it('An import deletes no equal key outside a transaction', async () => {
   const cluster = await startMaster();

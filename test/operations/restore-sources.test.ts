@@ -1,67 +1,21 @@
 /** Backups and restores of what is not a plain RDB file of a known version: future formats and append only files. */
-import {
-  appendFileSync,
-  cpSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
-import type { TribError } from '../../src/core/errors.ts';
-import { freePorts } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
-import { restore } from '../../src/operations/restore/run.ts';
 import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
-import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { BackupFolder } from '../../src/transfer/backup/folder.ts';
-import { outputOf, tribScript } from '../helpers/programs/run.ts';
 import {
-  describeOn,
-  isRedis6,
-  needs,
-  programOf,
-  serversAnd,
-  type TestEngine,
-} from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+  dataFoldersOf,
+  newFolder,
+  refusalOf,
+  restoreFrom,
+  useSetUp,
+  values,
+} from './restore-sources.shared.ts';
 
-let cluster: TestCluster;
-let work: string;
-beforeAll(async () => {
-  work = mkdtempSync(join(tmpdir(), 'trib sources-'));
-  cluster = await startCluster({ masters: 1 });
-});
-afterAll(async () => {
-  await cluster.stop();
-  rmSync(work, { recursive: true, force: true });
-});
-beforeEach(() => cluster.flush());
-
-const newFolder = (): string => mkdtempSync(join(work, 'd'));
-const values = () => Promise.all(['a', 'b'].map((key) => cluster.masterOf(key).call('GET', key)));
-
-/** Returns the notes. */
-async function restoreFrom(dir: string): Promise<string> {
-  let notes = '';
-  for await (const event of restore({ seeds: cluster.addresses, dir }))
-    if (event.type === 'note') notes += event.message;
-  return notes;
-}
-
-async function refusalOf(dir: string): Promise<TribError> {
-  const error: unknown = await restoreFrom(dir).catch((reason: unknown) => reason);
-  expect(error, dir).toMatchObject({ code: 'unsafe' });
-  expect(await values()).toEqual([null, null]);
-  return error as TribError;
-}
+useSetUp();
 
 describe.each(['REDIS0015', 'REDIS0080', 'REDIS0099', 'VALKEY081'])('A file that begins with %s', (magic) => {
   /** Two strings; `type` is the byte before the second. */
@@ -111,32 +65,6 @@ describe.each(['REDIS0015', 'REDIS0080', 'REDIS0099', 'VALKEY081'])('A file that
   });
 });
 
-/** Data folders of a server: after a rewrite, and after a SAVE and further writes. */
-async function dataFoldersOf(engine: TestEngine): Promise<{ rewritten: string; data: string }> {
-  const [data, rewritten] = [newFolder(), newFolder()];
-  const server = await startStandalone(engine, [
-    '--dir',
-    data,
-    '--appendonly',
-    'yes',
-    '--appendfsync',
-    'always',
-  ]);
-  onTestFinished(() => server.stop());
-  await server.client.text('SET', 'a', 'old');
-  await server.client.text('BGREWRITEAOF');
-  await until(async () => (await server.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
-  await until(
-    () => !readdirSync(data, { recursive: true }).join().includes('.aof.1.'),
-    'the removal of old parts',
-  );
-  cpSync(data, rewritten, { recursive: true });
-  await server.client.text('SAVE');
-  await server.client.text('SET', 'a', '1');
-  await server.client.text('SET', 'b', '2');
-  return { rewritten, data };
-}
-
 describe('An append only file', () => {
   it('is restored if its snapshot has all writes', async () => {
     await restoreFrom(join((await dataFoldersOf('bundled')).rewritten, 'appendonlydir'));
@@ -169,40 +97,3 @@ describe('An append only file', () => {
     expect(await values()).toEqual(['old', null]);
   });
 });
-
-/** Runs the commands of the refusal, and restores their result. */
-async function followAdvice(path: string, engine: TestEngine): Promise<void> {
-  const { hint = '' } = await refusalOf(path);
-  const [port] = await freePorts(1, systemRandom);
-  const server = engine === 'bundled' ? `${process.execPath} ${tribScript} node` : programOf(engine);
-  const script = hint
-    .split('\n')
-    .filter((line) => line.startsWith('  '))
-    .join('\n')
-    .replace('redis-server', server)
-    .replace(/cluster-port \d+/, `cluster-port ${port}`);
-  const TMPDIR = newFolder();
-  await outputOf('bash', ['-c', script], { env: { TMPDIR } });
-  expect(await restoreFrom(join(TMPDIR, readdirSync(TMPDIR).join(), 'dump.rdb'))).toBe('');
-}
-
-describeOn(['bundled', ...serversAnd('redis-6.2')], (engine) => {
-  it('The advised commands convert an append only file', needs('redis-cli', 'bash'), async () => {
-    const { data } = await dataFoldersOf(engine);
-    await followAdvice(join(data, isRedis6(engine) ? 'appendonly.aof' : 'appendonlydir'), engine);
-    expect(await values()).toEqual(['1', '2']);
-  });
-});
-
-it(
-  'The advised commands do not revive keys that Redis has trimmed',
-  needs('redis-8.8', 'redis-cli', 'bash'),
-  async () => {
-    const { data } = await dataFoldersOf('redis-8.8');
-    const slot = String(keySlot('b'));
-    const words = ['TRIMSLOTS', 'RANGES', '1', slot, slot].map((word) => `$${word.length}\r\n${word}\r\n`);
-    appendFileSync(join(data, 'appendonlydir/appendonly.aof.2.incr.aof'), `*5\r\n${words.join('')}`);
-    await followAdvice(data, 'redis-8.8');
-    expect(await values()).toEqual(['1', null]);
-  },
-);

@@ -12,7 +12,7 @@ import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';
 import { clusterOf } from '../helpers/fakes/views.ts';
 
-/** For tests with real servers see atomic-migration.test.ts. */
+/** For tests with real servers see atomic-migration.servers.test.ts. */
 describe('Atomic slot migration of Valkey (scripted peers)', () => {
   let peers: AtomicPeers;
   let pool: ClientPool;

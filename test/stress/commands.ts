@@ -1,6 +1,7 @@
 /**
- * `npm run test:commands [ROUNDS [SEED]]`: commands at random on redis-server and on a bundled node, alone and in a cluster; replies and
- * data must be the same; hashes also beside Redis 8 and Valkey 9. What differs is told as the shortest list of commands that shows it.
+ * `npm run test:long -- commands [ROUNDS [SEED]]`: commands at random on redis-server and on a bundled node, alone
+ * and in a cluster; replies and data must be the same; hashes also beside Redis 8 and Valkey 9. What differs is told
+ * as the shortest list of commands that shows it.
  */
 import { differenceIn } from '../helpers/compat/differences.ts';
 import { startDataTrial, startHashTrial, startRoutingTrial } from '../helpers/compat/trials.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run test:cutovers -- [RUNS [SEED [SOURCE TARGET [AT_ONCE]]]]`: plays RUNS stories of an operator, from SEED on.
- * SOURCE and TARGET are engines, as in TRIB_ENGINES. A seed that fails is printed with its whole story.
+ * `npm run test:long -- cutovers [RUNS [SEED [SOURCE TARGET [AT_ONCE]]]]`: plays RUNS stories of an operator, from
+ * SEED on. SOURCE and TARGET are engines, as in TRIB_ENGINES. A seed that fails is printed with its whole story.
  */
 import { searchCutovers } from '../sync/operators/story.ts';
 import type { Engines } from '../sync/scene.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run test:failovers -- [ROUNDS [SEED [ENGINE]]]`: source and target by turns are killed in the middle of a move. Each
- * engine has its turns, unless one is named.
+ * `npm run test:long -- failovers [ROUNDS [SEED [ENGINE]]]`: source and target by turns are killed in the middle of a
+ * move. Each engine has its turns, unless one is named.
  */
 
 import { moveThroughFailover } from '../helpers/faults/failover-scene.ts';

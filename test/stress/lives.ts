@@ -1,6 +1,6 @@
 /**
- * `npm run test:lives -- [RUNS [SEED [AT_ONCE]]]`: takes RUNS clusters, from SEED on, through their lives. A seed that
- * fails is printed with its server, its settings and its commands.
+ * `npm run test:long -- lives [RUNS [SEED [AT_ONCE]]]`: takes RUNS clusters, from SEED on, through their lives. A
+ * seed that fails is printed with its server, its settings and its commands.
  */
 import '../helpers/programs/no-extra-authorities.ts';
 import { createCertificates, live } from '../lives/life.ts';
@@ -20,7 +20,7 @@ async function work(): Promise<void> {
       console.info(`seed ${seed} passed: ${runs === 1 ? log.join('\n') : log[0]}`);
     } else {
       failed++;
-      const repeat = `Repeat it with: npm run test:lives -- 1 ${seed}`;
+      const repeat = `Repeat it with: npm run test:long -- lives 1 ${seed}`;
       console.error([`seed ${seed} FAILED: ${log.join('\n')}`, failure.trimEnd(), repeat, ''].join('\n'));
     }
   }

@@ -1,5 +1,5 @@
 /**
- * `npm run test:outages -- [RUNS [SEED [SERVER]]]`: breaks RUNS clusters, from SEED on, and follows the advice of
+ * `npm run test:long -- outages [RUNS [SEED [SERVER]]]`: breaks RUNS clusters, from SEED on, and follows the advice of
  * `trib check`. SERVER is the path of a real server. A seed that fails is printed with all that happened.
  */
 import { messageOf } from '../../src/core/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run test:ring [ROUNDS [SLOTS [LOOPS]]]`: redis-cli moves slots round a ring of three masters and trib moves them back
- * at once, beside LOOPS busy processes; every key is looked for at the end.
+ * `npm run test:long -- ring [ROUNDS [SLOTS [LOOPS]]]`: redis-cli moves slots round a ring of three masters and trib
+ * moves them back at once, beside LOOPS busy processes; every key is looked for at the end.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';

@@ -1,6 +1,6 @@
 /**
- * `npm run test:sync -- [RUNS [SEED [SOURCE TARGET]]]`: syncs RUNS clusters under faults, from SEED on. SOURCE and TARGET
- * are engines, as in TRIB_ENGINES. A seed that fails is printed with all that happened.
+ * `npm run test:long -- sync [RUNS [SEED [SOURCE TARGET]]]`: syncs RUNS clusters under faults, from SEED on. SOURCE
+ * and TARGET are engines, as in TRIB_ENGINES. A seed that fails is printed with all that happened.
  */
 import type { Engines } from '../sync/scene.ts';
 import { searchSync } from '../sync/search.ts';

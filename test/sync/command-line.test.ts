@@ -3,10 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startTrib } from '../helpers/programs/running-program.ts';
-import { needs } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
-import { clusterOn, fromCluster, Scene } from './scene.ts';
+import { clusterOn, Scene } from './scene.ts';
 
 it('cuts over from a source with its own password and TLS, and prints a command that releases it', async () => {
   const server = await startServer({ password: 'source-secret', tls: true });
@@ -46,37 +43,4 @@ it('cuts over from a source with its own password and TLS, and prints a command 
     stdout: '[ERR] 1 difference in 2 keys:\n    - a: another value\n',
     stderr: '',
   });
-});
-
-it('obeys --rate and trib pace, and continues after kill -9 and Ctrl-C', needs('time'), async () => {
-  await using scene = await fromCluster(['bundled', 'bundled']);
-  await scene.fill(3000);
-  const words = ['sync', ...scene.words, '--yes'];
-  const [target = '', , source = ''] = scene.words;
-  const running = startTrib([...words, '--rate', '10']);
-  try {
-    await until(() => running.stdout.includes('>>> Sync'), 'the start');
-    const { jobs } = JSON.parse((await trib(['pace', target, '--json'])).stdout);
-    expect(jobs).toMatchObject([{ operation: 'sync', limits: { keysPerSecond: 10, maxPauseMs: null } }]);
-    expect(jobs[0].keys.done).toBeLessThan(1000);
-    await trib(['pace', target, '--rate', '1000000']);
-    await until(() => running.stdout.includes('Following, lag'), 'the end of the copy');
-  } finally {
-    running.signal('SIGKILL');
-    await running.ended;
-  }
-  await scene.fill(5, 'second');
-  const again = startTrib(words);
-  await until(() => again.hasEnded || again.stdout.includes('Following'), 'the second run');
-  again.signal('SIGINT');
-  expect(await again.ended).toMatchObject({
-    code: 130,
-    stderr: expect.stringContaining('run the same command again'),
-  });
-  expect(again.stdout).toContain('Keys: 5 sent, 3000 on the source, 3000 found');
-  expect((await trib([...words, '--cutover'])).stdout).toContain(
-    '[OK] The cutover is complete: 0 keys copied',
-  );
-  expect((await trib(['check', source])).stdout).toContain('the cutover of trib sync has locked it');
-  expect(await scene.differences()).toEqual([]);
 });

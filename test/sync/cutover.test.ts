@@ -3,18 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { startNode } from '../../src/node/node.ts';
 import { releaseSource } from '../../src/operations/sync/run.ts';
-import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../src/testing/index.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
-import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { clusterOn, type Engines, fromCluster, fromServer, Scene } from './scene.ts';
-
-const bundled: Engines = ['bundled', 'bundled'];
-const cutover = { until: 'cutover' } as const;
+import { bundled, cutover, limitOf } from './cutover.shared.ts';
+import { clusterOn, fromServer, Scene } from './scene.ts';
 
 /** Returns the warnings. */
 async function release(...nodes: readonly { readonly port: number }[]): Promise<string[]> {
@@ -22,10 +18,6 @@ async function release(...nodes: readonly { readonly port: number }[]): Promise<
   for await (const event of releaseSource({ source: nodes.map(({ port }) => ({ host: '127.0.0.1', port })) }))
     if (event.type === 'note') notes.push(event.message);
   return notes;
-}
-
-async function limitOf(node: TestNode): Promise<number> {
-  return Number(((await node.call('CONFIG', 'GET', 'min-replicas-to-write')) as string[])[1]);
 }
 
 describe('the preflight of a cutover', () => {
@@ -63,33 +55,6 @@ describe('the preflight of a cutover', () => {
     await expect(scene.sync({ ...cutover, dryRun: true })).rejects.toThrow('- session');
     await server.call('DEL', 'session');
     expect(await scene.sync(cutover)).toMatchObject({ cutover: {} });
-  });
-
-  it('names a replica that is down, and does not wait for one that goes silent', needs('time'), async () => {
-    await using scene = await fromCluster(bundled, { masters: 1, replicas: 2 }, { masters: 1 });
-    const [master, down, silent] = scene.source.nodes as [TestNode, TestNode, TestNode];
-    await scene.fill(20);
-    await scene.source.ready();
-    await down.kill();
-    await scene.sync({ ...cutover, dryRun: true });
-    expect(scene.notes).toContainEqual(
-      expect.stringContaining(`cannot lock the replica 127.0.0.1:${down.port}`),
-    );
-    const { pause } = SourceLock.prototype;
-    const spy = vi.spyOn(SourceLock.prototype, 'pause').mockImplementation(function (
-      this: SourceLock,
-      forMs,
-    ) {
-      silent.pause();
-      return pause.call(this, forMs);
-    });
-    onTestFinished(() => spy.mockRestore());
-    const result = await scene.sync(cutover);
-    expect(result?.cutover?.stoppedMs).toBeLessThan(900);
-    for (const { port } of [down, silent])
-      expect(scene.notes).toContainEqual(expect.stringContaining(`${port} will accept writes if`));
-    expect(await limitOf(master)).toBe(1_000_000);
-    silent.resume();
   });
 });
 

@@ -1,9 +1,8 @@
-import { existsSync } from 'node:fs';
-import { Cluster, Redis } from 'ioredis';
+import { Redis } from 'ioredis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type ClusterOptions, startCluster, startSentinel, startServer } from '../../src/testing/index.ts';
+import { startCluster, startSentinel, startServer } from '../../src/testing/index.ts';
 import { clusterTest } from '../../src/testing/vitest.ts';
-import { allEngines, describeOn, needs, on } from '../helpers/servers/engines.ts';
+import { access, movesAndFailsOver, password } from './options.shared.ts';
 
 describe('wrong options', () => {
   it.each<[object, string]>([
@@ -39,35 +38,7 @@ describe('wrong options', () => {
 });
 
 describe('password and tls', () => {
-  const password = 'twö "words"';
-  const access = { password, tls: true };
-
-  async function movesAndFailsOver(options: ClusterOptions): Promise<void> {
-    await using cluster = await startCluster({ replicas: 1, ...access, ...options });
-    const owner = cluster.masterOf('k');
-    await owner.call('SET', 'k', 'v');
-    const target = cluster.masters.find((node) => node !== owner) ?? owner;
-    await (await cluster.openSlot('k', target, { moved: ['k'] })).cancel();
-    await cluster.ready();
-    await owner.kill();
-    await cluster.ready();
-    await cluster.heal();
-    const redis = new Cluster(cluster.addresses, {
-      redisOptions: { password: cluster.password, tls: cluster.tls },
-    });
-    onTestFinished(() => redis.disconnect());
-    expect(await redis.get('k')).toBe('v');
-    await cluster.stop();
-    expect(existsSync(cluster.tls?.caFile ?? '.')).toBe(false);
-  }
-
   it('work in a cluster in this process', () => movesAndFailsOver({ clock: 'manual' }));
-
-  describeOn(allEngines, (engine) => {
-    it('work in a cluster of processes', needs('time'), () =>
-      movesAndFailsOver({ processes: true, ...on(engine) }),
-    );
-  });
 
   it('leave partitions and the record of commands working', async () => {
     await using cluster = await startCluster({ replicas: 1, clock: 'manual', ...access });

@@ -1,54 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
-import { afterEach, describe, expect, it } from 'vitest';
-import { type SentinelGroup, type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
-import { needs } from '../helpers/servers/engines.ts';
+import { describe, expect, it } from 'vitest';
+import { startSentinel } from '../../src/testing/index.ts';
+import { start, useSetUp } from './sentinel.shared.ts';
 
-/** On a busy machine, Sentinels that were late distrust their clock for 30 seconds (TILT). */
-const patienceMs = 60_000;
-
-let group: SentinelGroup | undefined;
-let redis: Redis | undefined;
-afterEach(async () => {
-  redis?.disconnect();
-  await group?.stop();
-});
-
-async function start(options?: SentinelOptions): Promise<{ group: SentinelGroup; redis: Redis }> {
-  const started = await startSentinel(options);
-  group = started;
-  redis = new Redis({
-    sentinels: started.addresses,
-    name: started.name,
-    password: options?.config?.['requirepass'] ?? '',
-    sentinelRetryStrategy: () => 10,
-  });
-  // The connection to the killed master.
-  redis.on('error', () => {});
-  return { group: started, redis };
-}
+useSetUp();
 
 describe('startSentinel', () => {
-  it(
-    'a replica takes over from a killed master, which then returns as a replica',
-    needs('time'),
-    async () => {
-      const { group, redis } = await start({ replicas: 2, config: { requirepass: 'secret' } });
-      const first = group.master;
-      await redis.set('a', 1);
-      await group.ready();
-      await first.kill();
-      expect(await redis.get('a')).toBe('1');
-      await group.ready();
-      expect(group.events).toContainEqual({ type: 'promoted', node: group.master });
-      expect([group.master !== first, group.replicas.length]).toEqual([true, 1]);
-      await group.heal();
-      expect([first.role, group.replicas.length]).toEqual(['replica', 2]);
-    },
-  );
-
   it('the Sentinels promote a replica on request', async () => {
     const { group, redis } = await start();
     const [replica] = group.replicas;
@@ -56,34 +15,6 @@ describe('startSentinel', () => {
     await expect(replica?.failover()).rejects.toThrow(/failover\(\) of the group/);
     await group.failover();
     expect([group.master, await redis.get('a')]).toEqual([replica, '1']);
-  });
-
-  it(
-    'a master that is cut off loses its role, and follows the new one afterwards',
-    needs('time'),
-    async () => {
-      const { group } = await start({ replicas: 1 });
-      const first = group.master;
-      group.partition(first);
-      await expect.poll(() => group.replicas, { timeout: patienceMs }).toEqual([]);
-      await first.call('SET', 'lost', 'x');
-      await group.heal();
-      expect([group.master !== first, first.role]).toEqual([true, 'replica']);
-      expect(await group.master.call('EXISTS', 'lost')).toBe(0);
-    },
-  );
-
-  it('a minority of the Sentinels cannot promote a replica', needs('time'), async () => {
-    const { group } = await start();
-    const [one, two, last] = group.sentinels;
-    await one?.kill();
-    await two?.kill();
-    await group.master.kill();
-    const isDown = async (): Promise<string> => String(await last?.call('SENTINEL', 'MASTER', group.name));
-    await expect.poll(isDown, { timeout: patienceMs }).toContain('s_down');
-    expect(() => group.master).toThrow(/not named a running master/);
-    await group.heal();
-    expect(group.master.isRunning).toBe(true);
   });
 
   it('serves node-redis', async () => {

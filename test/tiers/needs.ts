@@ -1,38 +1,46 @@
-/** Tags tests with what they need beside Node.js, and decides from the tags in which tier a test runs. */
-import { knownServers, type TestEngine } from './servers.ts';
+/** Lets tests say which real servers they use, and selects the engines of the running tier. */
+import { expect, inject, TestRunner } from 'vitest';
+import type { TestEngine } from './servers.ts';
 
-export type Tier = 'unit' | 'bundled' | 'servers';
-
-/** "time" marks a test that is slow, or that depends on timing. */
-const otherNeeds = [
-  'redis-cli',
-  'redis-py',
-  'openssl',
-  'tmux',
-  'bash',
-  'zsh',
-  'fish',
-  'awk',
-  'ps',
-  'mount',
-  'time',
-] as const;
-export const allNeeds = [...knownServers, ...otherNeeds];
-export type Need = TestEngine | (typeof otherNeeds)[number];
-
-/**
- * Returns options for `it` or `describe` that move their tests to `npm run test:servers`. "bundled" does not, so that
- * a test can pass its engines whatever they are.
- */
-export function needs(...what: readonly Need[]): { tags: string[] } {
-  return { tags: what.filter((need) => need !== 'bundled') };
+declare module 'vitest' {
+  interface ProvidedContext {
+    tier: 'unit' | 'bundled' | 'servers';
+  }
 }
 
-/** With `selected`, the server tier has the tests that use only these engines. */
-export function runsIn(tier: Tier, tags: readonly string[], selected?: readonly TestEngine[]): boolean {
-  if (tier !== 'servers') return tags.length === 0;
-  if (tags.length === 0) return false;
-  if (selected === undefined) return true;
-  const servers = knownServers.filter((server) => tags.includes(server));
-  return servers.length === 0 ? selected.includes('bundled') : servers.every((one) => selected.includes(one));
+/** True in a file that `npm test` and the server tier both load. */
+export function isEnginesFile(): boolean {
+  return expect.getState().testPath?.endsWith('.engines.test.ts') === true;
+}
+
+/**
+ * Returns options for `it` or `describe` that tag their tests with real servers, by which TRIB_ENGINES selects.
+ * "bundled" is ignored, so that a test can pass its engines whatever they are.
+ */
+export function needs(...engines: readonly TestEngine[]): { tags: string[] } {
+  const tags = engines.filter((engine) => engine !== 'bundled');
+  if (tags.length > 0 && inject('tier') !== 'servers')
+    throw new Error(
+      `A test that needs ${tags.join(' and ')} belongs in a file named *.servers.test.ts, ` +
+        'or under describeOn or inTier in one named *.engines.test.ts.',
+    );
+  return { tags };
+}
+
+/** False if a test on these engines is left to the other tier that loads this file. */
+export function isInTier(...engines: readonly TestEngine[]): boolean {
+  if (!isEnginesFile()) return true;
+  if (TestRunner.getCurrentSuite().suite?.tags?.length)
+    throw new Error(
+      'Neither tier would run the pairs of a real server and bundled nodes that nested blocks make. ' +
+        'Give the pairs to inTier or isInTier, outside these blocks.',
+    );
+  return inject('tier') === (engines.every((engine) => engine === 'bundled') ? 'bundled' : 'servers');
+}
+
+/** Returns the engines, or the combinations of engines, that are not left to the other tier. */
+export function inTier<const Case extends TestEngine | readonly TestEngine[]>(
+  cases: readonly Case[],
+): Case[] {
+  return cases.filter((engines: TestEngine | readonly TestEngine[]) => isInTier(...[engines].flat()));
 }

@@ -9,5 +9,5 @@ const count = (): void => {
 subscribe('child_process', count);
 afterAll(() => {
   unsubscribe('child_process', count);
-  expect(spawned, 'Spawned processes. Take this file out of unitFiles in test/tiers/files.ts').toBe(0);
+  expect(spawned, 'Spawned processes. Take ".unit" out of the name of this file').toBe(0);
 });

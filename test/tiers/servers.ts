@@ -21,6 +21,12 @@ export function parseEngines(text: string): readonly TestEngine[] {
   });
 }
 
+/** Returns vitest's filters for the tests that use only these engines. A test without a server counts as "bundled". */
+export function tagsFilterFor(selected: readonly TestEngine[]): string[] {
+  const notOthers = knownServers.filter((server) => !selected.includes(server)).map((server) => `!${server}`);
+  return selected.includes('bundled') ? notOthers : [...notOthers, selected.join(' || ')];
+}
+
 const selection = process.env['TRIB_ENGINES'];
 /** Undefined without TRIB_ENGINES. */
 export const selectedEngines = selection ? parseEngines(selection) : undefined;

@@ -1,6 +1,6 @@
 /**
  * Recognises error replies and versions of servers. Each entry names its source in Redis or Valkey.
- * test/protocol/text/server-replies.test.ts compares them with real servers.
+ * test/protocol/text/server-replies.engines.test.ts compares them with real servers.
  */
 import type { InfoFields } from './info.ts';
 import { hasTrait, type ServerVersion } from './releases.ts';

@@ -1,55 +1,29 @@
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startIdOf } from '../../../src/core/platform.ts';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { readState } from '../../../src/local/state.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib, tribScript } from '../../helpers/programs/run.ts';
-import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import {
+  dir,
+  expectServing,
+  interrupt,
+  parent,
+  type UpData,
+  upDetached,
+  useSetUp,
+} from './local-cluster.shared.ts';
 
-let parent: string;
-let dir: string;
-beforeEach(() => {
-  parent = mkdtempSync(join(tmpdir(), 'trib-test-'));
-  dir = join(parent, 'cluster');
-});
-afterEach(async () => {
-  if (existsSync(join(dir, 'cluster.json'))) await trib(['down', '--dir', dir, '--purge']);
-  rmSync(parent, { recursive: true, force: true });
-});
-
-interface UpData {
-  readonly ok: boolean;
-  readonly addresses: readonly string[];
-  readonly processes: readonly { readonly pid: number; readonly port: number }[];
-}
-
-async function upDetached(...args: string[]): Promise<UpData> {
-  const ran = await trib(['up', '--port', '0', '--dir', dir, '--detach', '--json', ...args]);
-  expect(ran.stderr).toBe('');
-  expect(ran.code).toBe(0);
-  return JSON.parse(ran.stdout) as UpData;
-}
+useSetUp();
 
 const isGone = (pid: number): boolean => startIdOf(pid) === undefined;
-
-async function expectServing(port: number): Promise<void> {
-  const connection = await RawConnection.open(port);
-  const info = await connection.text('CLUSTER', 'INFO');
-  expect(info).toContain('cluster_state:ok');
-  expect(info).toContain('cluster_slots_ok:16384');
-  const role = await connection.text('INFO', 'replication');
-  if (role.includes('role:slave')) expect(role).toContain('master_link_status:up');
-  connection.close();
-}
 
 describe('trib up --detach', () => {
   it('starts a cluster that serves on every node, appears in trib status and is gone after trib down', async () => {
@@ -93,12 +67,6 @@ describe('trib up --detach', () => {
     await upDetached('--replicas', '0');
     await trib(['down', '--dir', dir]);
     expect(readdirSync(dir)).toEqual(['notes.txt']);
-  });
-
-  it('starts redis-server as well', needs('redis-server'), async () => {
-    const { processes } = await upDetached('--engine', 'redis-server');
-    expect(processes).toHaveLength(6);
-    for (const { port } of processes) await expectServing(port);
   });
 });
 
@@ -196,21 +164,7 @@ describe('trib up in the foreground', () => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  const interrupt = async (engine: string): Promise<void> => {
-    const words = ['up', '--port', '0', '--dir', dir, '--engine', engine];
-    const child = spawn(process.execPath, [tribScript, ...words], { stdio: 'ignore' });
-    const exitCode = new Promise<number | null>((resolve) => child.once('close', resolve));
-    await until(() => readState(dir)?.nodes.length === 6, 'the start of all nodes');
-    child.kill('SIGTERM');
-    expect(await exitCode).toBe(143);
-    expect(readdirSync(parent)).toEqual([]);
-  };
-
   it('A signal during the creation leaves nothing behind', () => interrupt('bundled'));
-
-  it('A signal during the creation with redis-server leaves nothing behind', needs('redis-server'), () =>
-    interrupt('redis-server'),
-  );
 });
 
 describe('Invalid input', () => {

@@ -3,31 +3,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../src/testing/index.ts';
 import { infoOf, limit, runToEnd, Scene } from '../../engine/scene.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import {
-  type LiveCluster,
-  slotCountsOf,
-  startAlone,
-  startCluster,
-  textsOf,
-} from '../../helpers/servers/clusters.ts';
-import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { slotCountsOf, startAlone, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
-
-async function ending(starting: Promise<LiveCluster>): Promise<LiveCluster> {
-  const live = await starting;
-  onTestFinished(() => live.stop());
-  return live;
-}
-
-async function succeed(line: string): Promise<string> {
-  const { code, stdout, stderr } = await trib([...line.split(' '), '--yes']);
-  expect(code, `${line}\n${stdout.slice(-800)}${stderr}`).toBe(0);
-  return stdout;
-}
-
-/** {06S} is slot 0. */
-const fill = (node: TestNode | undefined): Promise<unknown> | undefined =>
-  node?.send(Array.from({ length: 100 }, (_, index) => ['SET', `{06S}${index}`, 'value']));
+import { asOperator, ending, fill, sceneFor, succeed } from './ordinary-settings.shared.ts';
 
 describe('create', () => {
   it('assigns the slots directly without cluster-require-full-coverage', async () => {
@@ -64,51 +42,11 @@ describe('create', () => {
 });
 
 describe('a move', () => {
-  const ofRedisCli = '+cluster +migrate +restore +restore-asking +select +info +ping'.split(' ');
-  const asOperator = { credentials: { username: 'ops', password: 'secret' } };
-  const sceneFor = async (
-    engine: TestEngine,
-    way: 'auto' | 'migrate',
-    rules: readonly string[],
-  ): Promise<Scene> => {
-    const scene = await Scene.start({ engine, command: 'reshard', way, keys: 100 }, onTestFinished);
-    for (const node of scene.servers)
-      await node.call('ACL', 'SETUSER', 'ops', 'on', '>secret', '~*', ...rules);
-    return scene;
-  };
-
-  it.each(['auto', 'migrate'] as const)(
-    'needs only the rights that redis-cli needs, with the engine %s',
-    needs('redis-8.8'),
-    async (way) => {
-      const scene = await sceneFor('redis-8.8', way, ofRedisCli);
-      const { code, text } = await runToEnd(scene.begin(asOperator));
-      expect(code, text).toBe(0);
-      expect(text.match(/may not run .*MULTI/g) ?? []).toHaveLength(way === 'auto' ? 0 : 1);
-      expect(await scene.lostKeys()).toEqual([]);
-      expect(await scene.target.call('DBSIZE')).toBe(100);
-    },
-  );
-
   it('says beforehand that it cannot fall back to MIGRATE', async () => {
     const scene = await sceneFor('bundled', 'auto', ['+@all', '-migrate']);
     const { code, text } = await runToEnd(scene.begin(asOperator));
     expect(code, text).toBe(0);
     expect(text).toMatch(/may not run MIGRATE on .*, so the move stops if the servers refuse/);
-  });
-
-  it('leaves the last connections of a node to others', needs('valkey-9'), async () => {
-    const live = await ending(startCluster(6, { engine: 'valkey-9', replicas: 1, nodeTimeoutMs: 3000 }));
-    const [source, target] = live.nodes as [TestNode, TestNode];
-    await fill(source);
-    for (const node of [source, target]) {
-      const used = (await infoOf(node, 'connected_clients')) + (await infoOf(node, 'cluster_connections'));
-      await node.call('CONFIG', 'SET', 'maxclients', used + 8);
-    }
-    const line = `reshard ${source.address} --from ${source.address} --to ${target.address} --slots 100`;
-    expect(await succeed(`${line} --engine migrate`)).toContain('near maxclients');
-    expect(await target.call('DBSIZE')).toBe(100);
-    for (const node of [source, target]) expect(await infoOf(node, 'rejected_connections')).toBe(0);
   });
 
   it('treats a master that gets its keys from a full cache as a cache', async () => {

@@ -1,56 +1,9 @@
 import { Cluster as IoredisCluster, Redis } from 'ioredis';
-import { createClient, createCluster } from 'redis';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { trib } from '../../helpers/programs/run.ts';
-import { needs } from '../../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
+import { createClient } from 'redis';
+import { describe, expect, it } from 'vitest';
+import { port, throughReshard, useSetUp } from './clients.shared.ts';
 
-// The clients as shown in their documentation, without special settings.
-let servers: Servers;
-let seed: string;
-let port: number;
-
-beforeAll(async () => {
-  servers = await startServers(['bundled', 'bundled', 'bundled']);
-  seed = servers.addresses[0] ?? '';
-  port = servers.nodes[0]?.port ?? 0;
-  const created = await trib(['create', ...servers.addresses, '--yes']);
-  expect(created.stderr).toBe('');
-  expect(created.code).toBe(0);
-});
-afterAll(() => servers?.stop());
-
-interface StringClient {
-  get(key: string): Promise<string | null>;
-  set(key: string, value: string): Promise<unknown>;
-}
-
-/** Writes and reads back continuously while slots move in both directions. Returns the number of keys written. */
-async function throughReshard(client: StringClient, name: string): Promise<number> {
-  let moving = true;
-  let written = 0;
-  const work = async (): Promise<void> => {
-    for (let round = 0; moving; round++) {
-      const key = `${name}:${written++ % 3000}`;
-      await client.set(key, String(round));
-      expect(await client.get(key)).toBe(String(round));
-    }
-  };
-  const working = work();
-  await until(() => written > 200, 'traffic');
-  const [first = '', second = ''] = servers.addresses;
-  for (const [source, target] of [
-    [first, second],
-    [second, first],
-  ] as const) {
-    const moved = await trib(['reshard', seed, '--from', source, '--to', target, '--slots', '1500', '--yes']);
-    expect(moved.stderr).toBe('');
-    expect(moved.code).toBe(0);
-  }
-  moving = false;
-  await working;
-  return written;
-}
+useSetUp();
 
 describe('ioredis', () => {
   it('works in cluster mode during a reshard', async () => {
@@ -88,23 +41,6 @@ describe('ioredis', () => {
 });
 
 describe('node-redis', () => {
-  it.each([2, 3] as const)('works in cluster mode during a reshard, RESP%i', needs('time'), async (RESP) => {
-    const client = createCluster({ rootNodes: [{ url: `redis://127.0.0.1:${port}` }], RESP });
-    client.on('error', () => {});
-    await client.connect();
-    try {
-      expect(await throughReshard(client as unknown as StringClient, `node-redis-${RESP}`)).toBeGreaterThan(
-        200,
-      );
-      expect(await client.mSet({ '{tag}x': '1', '{tag}y': '2' })).toBe('OK');
-      expect(await client.mGet(['{tag}x', '{tag}y'])).toEqual(['1', '2']);
-      const key = `{tag}counter${RESP}`;
-      expect(await client.multi().incr(key).incrBy(key, 4).exec()).toEqual([1, 5]);
-    } finally {
-      await client.close();
-    }
-  });
-
   it('works with a single node', async () => {
     const client = createClient({ url: `redis://127.0.0.1:${port}` });
     await client.connect();

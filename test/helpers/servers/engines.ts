@@ -4,7 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import { describe } from 'vitest';
-import { needs } from '../../tiers/needs.ts';
+import { inTier, isInTier, needs } from '../../tiers/needs.ts';
 import {
   knownServers,
   type RealServer,
@@ -13,7 +13,7 @@ import {
   titleOf,
 } from '../../tiers/servers.ts';
 
-export { knownServers, needs, type RealServer, type TestEngine, titleOf };
+export { inTier, isInTier, knownServers, needs, type RealServer, type TestEngine, titleOf };
 
 const folder = process.env['TRIB_SERVERS'] ?? resolve(import.meta.dirname, '../../../.servers');
 const defaultServers: readonly RealServer[] = ['redis-server', 'redis-8.8', 'valkey-9'];
@@ -52,12 +52,12 @@ export function allowDebug(engine: TestEngine | 'bundled-process'): readonly str
   return isRedis6(engine) ? [] : ['--enable-debug-command', 'yes'];
 }
 
-/** Defines the tests for each engine: in `npm test` for bundled nodes, in `npm run test:servers` for the others. */
+/** Defines the tests for each engine; in a file named *.engines.test.ts, for each engine of the running tier. */
 export function describeOn<Engine extends TestEngine>(
   engines: readonly Engine[],
   tests: (engine: Engine) => void,
 ): void {
-  for (const engine of engines) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
+  for (const engine of inTier(engines)) describe(`on ${titleOf(engine)}`, needs(engine), () => tests(engine));
 }
 
 /** Options for clusters that behave like Redis 7.0. */

@@ -7,7 +7,7 @@ import { Cluster, type ClusterOptions, Redis, type RedisOptions } from 'ioredis'
 import { createClient, createCluster, type RespVersions } from 'redis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { RawConnection } from '../clients/raw-connection.ts';
-import { needs } from './engines.ts';
+import { inTier, needs } from './engines.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import { until } from './servers.ts';
 import { type StandaloneEngine, startStandalone } from './standalone.ts';
@@ -145,7 +145,7 @@ async function join(cluster: MixedCluster): Promise<void> {
 
 /** Defines the tests for each mode and engine. */
 export function describePlaces(tests: (place: Place) => void, { replicas = 0 }: PlaceOptions = {}): void {
-  const places = MODES.flatMap((mode) => ENGINES.map((engine) => new Place(mode, engine, replicas)));
+  const places = MODES.flatMap((mode) => inTier(ENGINES).map((engine) => new Place(mode, engine, replicas)));
   for (const place of places) {
     const title = place.mode === 'single' ? 'one server' : 'a cluster';
     describe(`${title}, ${place.engine}`, needs(place.engine), () => {

@@ -1,23 +1,16 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { recordedFile } from '../../fixtures/rdb/files.ts';
 import { plainOf, readData } from '../../helpers/data/readable-data.ts';
-import { needs } from '../../helpers/servers/engines.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { dir, put, useSetUp } from './newer-files.shared.ts';
 
 const LATER = 4_102_444_800_000;
 
 describe('loading files of newer servers', () => {
-  let dir = '';
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-newer-'));
-  });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
-
-  const put = (file: Buffer): void => writeFileSync(join(dir, 'dump.rdb'), file);
+  useSetUp();
 
   it.each(['redis8', 'valkey9'] as const)('loads every type, functions and databases: %s', async (name) => {
     put(recordedFile(name));
@@ -102,43 +95,6 @@ describe('loading files of newer servers', () => {
     );
     expect(log.join('')).toContain('key "vectors" is a value of the module type AAAAorset');
   });
-
-  it(
-    'keeps a stream length that differs from the number of entries, as redis-server does',
-    needs('redis-server'),
-    async () => {
-      put(recordedFile('streamLength'));
-      const commands = [
-        ['DBSIZE'],
-        ['GET', 'other'],
-        ['XLEN', 's'],
-        ['XRANGE', 's', '-', '+'],
-        ['XINFO', 'STREAM', 's'],
-        ['XADD', 's', '2-1', 'f', 'v'],
-        ['XDEL', 's', '1-2'],
-        ['XLEN', 's'],
-        ['DUMP', 's'],
-        ['XTRIM', 's', 'MAXLEN', 2],
-        ['XLEN', 's'],
-        ['XTRIM', 's', 'MAXLEN', 0],
-        ['XLEN', 's'],
-        ['XINFO', 'STREAM', 's'],
-        ['EXISTS', 's'],
-        ['XADD', 's', '3-1', 'f', 'v'],
-        ['XINFO', 'STREAM', 's'],
-      ];
-      const [own, other] = await Promise.all(
-        (['bundled', 'redis-server'] as const).map(async (engine) => {
-          const server = await startStandalone(engine, ['--dir', dir]);
-          const replies = await server.client.pipeline(commands);
-          await server.stop();
-          return replies.map((reply, index) => [commands[index]?.join(' '), plainOf(reply)]);
-        }),
-      );
-      expect(own).toEqual(other);
-      expect(own?.[2]).toEqual(['XLEN s', 4]);
-    },
-  );
 });
 
 /** A file that only contains the vector set of Redis 8, as if it was of another module, without a checksum. */

@@ -6,7 +6,6 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { Subscriber } from '../../helpers/clients/subscriber.ts';
-import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -269,39 +268,5 @@ describe('a replica', () => {
     expect(await replica.client.text('GET', 'old')).toBe('data');
     await replica.client.text('CONFIG', 'SET', 'replica-serve-stale-data', 'no');
     await expect(replica.client.text('GET', 'old')).rejects.toThrow(/^MASTERDOWN/);
-  });
-});
-
-describe('INFO and ROLE', needs('redis-server'), () => {
-  const names = (text: string): string[] => text.split('\r\n').map((line) => line.split(':')[0] as string);
-
-  it('have the same fields as in redis-server', async () => {
-    const startOne = (engine: 'redis-server' | 'bundled'): Promise<Standalone> =>
-      startStandalone(engine, engine === 'bundled' ? ['--compatibility', 'redis-7.0'] : []);
-    for (const [one, two] of [
-      ['redis-server', 'bundled'],
-      ['bundled', 'redis-server'],
-    ] as const) {
-      const [a, b] = [await startOne(one), await startOne(two)];
-      closers.push(
-        () => a.stop(),
-        () => b.stop(),
-      );
-      const same = async (): Promise<void> => {
-        expect(names(await a.client.text('INFO', 'replication'))).toEqual(
-          names(await b.client.text('INFO', 'replication')),
-        );
-      };
-      await same();
-      for (const server of [a, b]) await server.client.text('REPLICAOF', '127.0.0.1', 1);
-      await same();
-      expect(await a.client.call('ROLE')).toHaveLength(5);
-      const [roleOfA, roleOfB] = [await a.client.call('ROLE'), await b.client.call('ROLE')];
-      // The state depends on whether a connection attempt is running.
-      const withoutState = (role: unknown): unknown[] => (role as unknown[]).filter((_field, i) => i !== 3);
-      expect(withoutState(roleOfA)).toEqual(withoutState(roleOfB));
-      for (const server of [a, b]) await server.client.text('REPLICAOF', 'NO', 'ONE');
-      await same();
-    }
   });
 });

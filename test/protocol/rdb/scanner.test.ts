@@ -1,33 +1,14 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, EndOfInputError } from '../../../src/core/bytes.ts';
 import { Crc64 } from '../../../src/protocol/rdb/crc64.ts';
-import { RdbFileChecksum } from '../../../src/protocol/rdb/file-checksum.ts';
 import { writeLength } from '../../../src/protocol/rdb/lengths.ts';
 import { readModuleName } from '../../../src/protocol/rdb/modules.ts';
-import { isSameObject, objectOfPayload, payloadOf } from '../../../src/protocol/rdb/raw-object.ts';
-import { type RdbItem, type RdbKey, RdbScanner } from '../../../src/protocol/rdb/scanner.ts';
+import { isSameObject } from '../../../src/protocol/rdb/raw-object.ts';
+import type { RdbItem } from '../../../src/protocol/rdb/scanner.ts';
 import { skipObject, walkOver } from '../../../src/protocol/rdb/skip.ts';
 import { writeString } from '../../../src/protocol/rdb/strings.ts';
-import { loadAllTypes } from '../../helpers/data/all-types.ts';
-import { needs } from '../../helpers/servers/engines.ts';
-import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
-
-const seed = 20_251_121;
-
-function scan(file: Buffer, pieceBytes = file.length): RdbItem[] {
-  const scanner = new RdbScanner();
-  const items: RdbItem[] = [];
-  for (let at = 0; at < file.length; at += pieceBytes)
-    items.push(...scanner.feed(file.subarray(at, at + pieceBytes)));
-  scanner.end();
-  return items;
-}
-
-const keysOf = (items: readonly RdbItem[]): RdbKey[] =>
-  items.flatMap((item) => (item.kind === 'key' ? [item.key] : []));
+import { check, keysOf, scan, seed } from './scanner.shared.ts';
 
 /** Builds a file with its end and checksum. */
 function fileOf(write: (writer: ByteWriter) => void, version = 10): Buffer {
@@ -318,75 +299,3 @@ describe('RdbScanner', () => {
 });
 
 const nameCharacters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-
-function check(file: Buffer, pieceBytes = 5): boolean {
-  const checksum = new RdbFileChecksum();
-  for (let at = 0; at < file.length; at += pieceBytes) checksum.feed(file.subarray(at, at + pieceBytes));
-  return checksum.end();
-}
-
-describe('RdbScanner with files of redis-server', needs('redis-server'), () => {
-  let server: Standalone;
-  beforeAll(async () => {
-    server = await startStandalone('redis-server', ['--list-compress-depth', '1']);
-  });
-  afterAll(() => server?.stop());
-
-  const saved = async (): Promise<Buffer> => {
-    await server.client.text('SAVE');
-    const [, dir] = (await server.client.call('CONFIG', 'GET', 'dir')) as [Buffer, Buffer];
-    return readFileSync(join(String(dir), 'dump.rdb'));
-  };
-
-  it.each([
-    ['noeviction', 1],
-    ['allkeys-lfu', 777],
-    ['allkeys-lru', 65_536],
-  ])(
-    'returns the same payloads as DUMP for every type and encoding: %s',
-    async (policy, pieceBytes) => {
-      await server.client.text('FLUSHALL');
-      await server.client.text('CONFIG', 'SET', 'maxmemory-policy', policy);
-      await server.client.text(
-        'FUNCTION',
-        'LOAD',
-        'REPLACE',
-        "#!lua name=lib\nredis.register_function('f', function() return 1 end)",
-      );
-      await loadAllTypes(server.client, 120, Date.now() + 3_600_000, seed);
-      await server.client.text('DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '2000B');
-      await server.client.text('RPUSH', 'plain', 'x'.repeat(9000), 'y');
-      await server.client.text('DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '0');
-      const file = await saved();
-      const items = scan(file, pieceBytes);
-      expect(items[0]).toMatchObject({ kind: 'function', code: expect.stringContaining('name=lib') });
-      const keys = keysOf(items);
-      expect(keys).toHaveLength(Number(await server.client.text('DBSIZE')));
-      for (const { key, object, expireAtMs } of keys) {
-        const name = Buffer.from(key, 'latin1');
-        const payload = await server.client.call('DUMP', name);
-        if (!Buffer.isBuffer(payload)) throw new Error(`no DUMP of ${key}`);
-        expect(objectOfPayload(payload)).toEqual(object);
-        expect(expireAtMs).toBe(Number(await server.client.text('PEXPIRETIME', name)));
-        // RESTORE accepts the payload, although it announces the lowest version that has the type.
-        await server.client.text('DEL', name);
-        expect(String(await server.client.call('RESTORE', name, 0, payloadOf(object)))).toBe('OK');
-        const again = await server.client.call('DUMP', name);
-        const restored = Buffer.isBuffer(again) ? objectOfPayload(again) : undefined;
-        expect(restored !== undefined && isSameObject(restored, object)).toBe(true);
-      }
-      expect(check(file, 4096)).toBe(true);
-      // Four sequential requests per key are slow on a busy machine.
-    },
-    180_000,
-  );
-
-  it('rejects a file that is truncated at any byte', async () => {
-    await server.client.text('FLUSHALL');
-    await loadAllTypes(server.client, 7, Date.now() + 3_600_000, seed);
-    const file = await saved();
-    const step = Math.max(1, Math.floor(file.length / 1500));
-    for (let cut = 0; cut < file.length; cut += step)
-      expect(() => scan(file.subarray(0, cut), 997)).toThrow(/ended early/);
-  });
-});

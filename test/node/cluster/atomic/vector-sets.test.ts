@@ -1,37 +1,8 @@
 /** Atomic migration of slots with vector sets. */
-import { afterEach, describe, expect, it } from 'vitest';
-import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { describe, expect, it } from 'vitest';
+import { key, move, useSetUp } from './vector-sets.shared.ts';
 
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
-
-const slot = 100;
-const key = `{${slotTags()[slot]}}vectors`;
-
-/** Adds a vector set to the first node and moves its slot to the second one. Returns the final state. */
-async function move(engines: readonly TestEngine[]): Promise<{ nodes: ClusterMember[]; state: string }> {
-  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
-  cluster = mixed;
-  await mixed.join(0, 1, 2);
-  const [source, target] = [mixed.member(0), mixed.member(1)];
-  for (let n = 0; n < 50; n++)
-    await source.text('VADD', key, 'VALUES', 2, 1, n, `e${n}`, 'NOQUANT', 'SETATTR', `{"n":${n}}`);
-  const command = ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', slot, slot, 'NODE', await target.id()];
-  expect(await source.text(...command)).toBe('OK');
-  let state = '';
-  await until(async () => {
-    const list = String(await source.call('CLUSTER', 'GETSLOTMIGRATIONS'));
-    state = /success|failed|cancelled/.exec(list)?.[0] ?? '';
-    return state !== '';
-  }, 'the end');
-  return { nodes: [source, target], state };
-}
+useSetUp();
 
 describe('atomic slot migration', () => {
   it('moves vector sets between bundled nodes', async () => {
@@ -40,13 +11,5 @@ describe('atomic slot migration', () => {
     expect(await nodes[1]?.text('VCARD', key)).toBe('50');
     expect(await nodes[1]?.text('VGETATTR', key, 'e7')).toBe('{"n":7}');
     expect(await nodes[1]?.text('VSIM', key, 'ELE', 'e7', 'COUNT', 1)).toBe('e7');
-  }, 60_000);
-});
-
-describeOn(['valkey-9'], (server) => {
-  it('fails to a server without vector sets, which keeps the slot where it is', async () => {
-    const { nodes, state } = await move(['bundled', server, 'bundled']);
-    expect(state).toBe('failed');
-    expect(await nodes[0]?.text('VCARD', key)).toBe('50');
   }, 60_000);
 });

@@ -1,9 +1,9 @@
 /** SETSLOT reaches the replicas, so that open slots survive a failover. */
 import { afterEach, expect, it } from 'vitest';
 import { startCluster } from '../../../../src/testing/index.ts';
-import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
 import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { followsAsNewReplica } from './followed-slots.shared.ts';
 
 let cluster: MixedCluster | undefined;
 afterEach(async () => {
@@ -38,25 +38,7 @@ it('a promoted replica continues with the open slots of its master', async () =>
   expect(await replica.text('CLUSTER', 'NODES')).toContain(open);
 }, 30_000);
 
-async function followsAsNewReplica(ofMaster: TestEngine, ofReplica: TestEngine): Promise<void> {
-  const mixed = await MixedCluster.start([ofMaster, 'bundled', 'bundled', ofReplica]);
-  cluster = mixed;
-  await mixed.join(0, 1, 2);
-  const [master, replica] = [mixed.member(0), mixed.member(3)];
-  const id = await mixed.member(1).id();
-  await master.text('CLUSTER', 'SETSLOT', 7, 'MIGRATING', id);
-  await master.text('CLUSTER', 'SETSLOT', 6000, 'IMPORTING', id);
-  await replica.text('CLUSTER', 'REPLICATE', await master.id());
-  await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the link');
-  expect(await replica.text('CLUSTER', 'NODES')).toContain(`[7->-${id}] [6000-<-${id}]`);
-}
-
 it('a new replica gets the open slots of its master', () => followsAsNewReplica('bundled', 'bundled'));
-
-describeOn(['valkey-9'], (server) => {
-  it('as master gives a new replica its open slots', () => followsAsNewReplica(server, 'bundled'));
-  it('as new replica gets the open slots of its master', () => followsAsNewReplica('bundled', server));
-});
 
 it('a slot stays as it is if the replicas cannot be reached in time', async () => {
   await using own = await startCluster({ masters: 2, replicas: 1 });

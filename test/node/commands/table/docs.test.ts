@@ -5,9 +5,6 @@ import { deprecations, systemCommands } from '../../../../src/node/commands/tabl
 import { parseSyntax, usageOf } from '../../../../src/node/commands/table/syntax.ts';
 import { syntaxLines } from '../../../../src/node/commands/table/syntax-lines.ts';
 import { createCommandTable } from '../../../../src/node/commands/table/table.ts';
-import { commandDocs } from '../../../helpers/compat/command-replies.ts';
-import { usePair } from '../../../helpers/compat/compat.ts';
-import { needs } from '../../../helpers/servers/engines.ts';
 
 describe('argument syntax', () => {
   it('only exists for known commands', () => {
@@ -58,17 +55,5 @@ describe('argument syntax', () => {
     ['lmove', 'source destination <LEFT|RIGHT> <LEFT|RIGHT>'],
   ])('of %s is shown as %s', (name, usage) => {
     expect(usageOf(argumentsOf(name))).toBe(usage);
-  });
-});
-
-describe('COMMAND DOCS compared with redis-server', needs('redis-server'), () => {
-  const pair = usePair();
-
-  it('has the same content for all commands, except for descriptive texts', async () => {
-    const { redis, node } = await pair().run(['COMMAND DOCS']);
-    const theirs = commandDocs(redis[0] ?? '');
-    const ours = commandDocs(node[0] ?? '');
-    expect(Object.keys(ours).length).toBeGreaterThan(230);
-    expect(ours).toEqual(theirs);
   });
 });

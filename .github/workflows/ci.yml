@@ -1,0 +1,40 @@
+name: CI
+on: [push, pull_request]
+permissions:
+  contents: read
+jobs:
+  # The linter, the types, the generated files and every tier of the tests.
+  all:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      # scripts/install-servers.sh needs Debian 12, root and micromamba.
+      image: node:20-bookworm
+      # Tests wait for killed processes to disappear, so orphans have to be reaped.
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+      # The checkout belongs to another user than the one of the container.
+      - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run
+
+  # What users run inside their own tests, and the code below it, on each system and version of Node.js.
+  systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+        node: [20, 22, 24]
+    runs-on: ${{ matrix.os }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: ${{ matrix.node }}
+          cache: npm
+      - run: npm ci
+      - run: npx vitest run --project unit --project bundled test/core test/cluster test/plan test/protocol test/testing test/apps/testing

@@ -1,0 +1,135 @@
+// Runs a long search, of which the tiers have a sample: npm run test:long -- NAME [ARGUMENT...]
+// Without a name, lists the searches.
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { runBundled } from './run-bundled.mjs';
+
+/** A search is test/stress/NAME.ts, with these `args`, or a run of `vitest` in which `env` widens the sample. */
+const searches = {
+  clusters: {
+    does: 'starts and stops 1000 clusters of trib/testing in one process, which must keep nothing of them',
+    env: { TRIB_CLUSTERS: '1000' },
+    vitest: ['test/testing/many-clusters.'],
+  },
+  commands: {
+    does: 'sends random commands to redis-server and a node, and reduces a difference to the shortest sequence',
+    args: '[ROUNDS [SEED]]',
+  },
+  crash: {
+    does: 'kills trib after each command that it sends, then runs resume or fix',
+    env: { TRIB_CRASH_POINTS: 'all' },
+    vitest: ['test/e2e/failures/crash-points.'],
+  },
+  cutovers: {
+    does: 'lets 300 operators sync, cut over, release and go back under faults, and looks for undone writes',
+    args: '[RUNS [SEED [SOURCE TARGET [AT_ONCE]]]]',
+  },
+  failovers: {
+    does: 'kills masters while slots move',
+    args: '[ROUNDS [SEED [ENGINE]]]',
+  },
+  hazards: {
+    does: 'runs each command against full, lagging and restricted targets, and 50 seeds on healthy ones',
+    env: { TRIB_HAZARDS: 'all', TRIB_SEEDS: '50' },
+    vitest: ['test/engine/hazards.', 'test/engine/healthy.'],
+  },
+  installs: {
+    does: 'installs trib in a new project, from npm pack and from git, and runs test runners and TypeScript there',
+    env: { TRIB_INSTALLS: 'all' },
+    vitest: ['test/released/user-project.'],
+  },
+  keys: {
+    does: 'does the main job and all other operations with 100,000 keys',
+    env: { TRIB_KEYS: '100000' },
+    vitest: ['test/e2e/moves/main-job.', 'test/e2e/moves/all-operations.'],
+  },
+  kills: {
+    does: 'kills nodes that save an append only file or RDB files under load',
+    env: { TRIB_KILLS: 'all' },
+    vitest: ['test/node/persistence/aof/kills.', 'test/node/persistence/saves-killed.'],
+  },
+  lives: {
+    does: 'takes 200 clusters, with drawn servers and settings, from create to del-node, and compares every key',
+    args: '[RUNS [SEED [AT_ONCE]]]',
+  },
+  losses: {
+    does: 'moves 20,000 keys under writes: 50 seeds with a target that drops 5% of them, and 50 with a healthy one',
+    env: { TRIB_SEEDS: '50' },
+    vitest: ['test/engine/busy-account.'],
+  },
+  networks: {
+    does: 'runs each command behind a load balancer, forwarded ports and a proxy, and beside another cluster',
+    env: { TRIB_NETWORKS: 'all' },
+    vitest: ['test/e2e/networks/every-command.'],
+  },
+  outages: {
+    does: 'causes one to three faults, follows the advice of trib check, and counts the keys',
+    args: '[RUNS [SEED [SERVER]]]',
+  },
+  rdb: {
+    does: 'damages each byte of payloads of every type',
+    env: { TRIB_RDB_DAMAGE: 'all' },
+    vitest: ['test/protocol/rdb/collections.'],
+  },
+  refusals: {
+    does: 'makes each command of each operation fail on each node: denied once, for good, and with a lost reply',
+    env: { TRIB_REFUSALS: 'all' },
+    vitest: ['test/refusals/'],
+  },
+  ring: {
+    does: 'lets redis-cli move slots round three masters while trib moves them back, and looks for every key',
+    args: '[ROUNDS [SLOTS [LOOPS]]]',
+  },
+  sim: {
+    does: 'runs simulated clusters and Sentinels through failures',
+    args: '[RUNS [SEED [bus|sentinel]]]',
+  },
+  starts: {
+    does: 'starts six copies of create --if-not-exists before their servers, in 20 orders, and kills one in ten',
+    env: { TRIB_STARTS: '20' },
+    vitest: ['test/e2e/clusters/start-up.'],
+  },
+  states: {
+    does: 'repairs every inconsistent state of a slot',
+    env: { TRIB_STATES: 'all' },
+    vitest: [
+      'test/operations/fix-states.',
+      'test/operations/fix-beside-redis-cli.',
+      'test/operations/fix-under-way.',
+    ],
+  },
+  sync: {
+    does: 'syncs 200 clusters under writes, failovers, reshards and kill -9, and compares both sides',
+    args: '[RUNS [SEED [SOURCE TARGET]]]',
+  },
+};
+
+function list() {
+  const lines = Object.entries(searches).map(([name, { does, args }]) =>
+    [`  ${name.padEnd(10)} ${does}`, args].filter(Boolean).join('; takes '),
+  );
+  return `Usage: npm run test:long -- NAME [ARGUMENT...]\n\n${lines.join('\n')}\n`;
+}
+
+/** Runs a script of this project, and ends this process if it fails. */
+function runNode(script, args = [], env = {}) {
+  const { status } = spawnSync(process.execPath, [script, ...args], {
+    cwd: fileURLToPath(new URL('..', import.meta.url)),
+    env: { ...process.env, ...env },
+    stdio: 'inherit',
+  });
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+const [name, ...args] = process.argv.slice(2);
+if (name === undefined) {
+  process.stdout.write(list());
+} else if (!Object.hasOwn(searches, name)) {
+  process.stderr.write(`There is no search named "${name}".\n${list()}`);
+  process.exitCode = 2;
+} else {
+  const { vitest, env } = searches[name];
+  runNode('scripts/build.mjs');
+  if (vitest === undefined) await runBundled(`test/stress/${name}.ts`, args);
+  else runNode('node_modules/vitest/vitest.mjs', ['run', ...vitest, ...args], env);
+}

@@ -1,0 +1,65 @@
+/** Runs the steps of action.yml as GitHub does: with bash, and with outputs in a file. */
+
+import { spawn } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { trib } from '../helpers/programs/run.ts';
+
+const root = resolve(import.meta.dirname, '../..');
+
+interface Action {
+  readonly inputs: Readonly<Record<string, { readonly default: string }>>;
+  readonly runs: {
+    readonly steps: readonly { readonly run: string; readonly env?: Readonly<Record<string, string>> }[];
+  };
+}
+
+let temp: string;
+beforeEach(() => {
+  temp = mkdtempSync(join(tmpdir(), 'trib-action-'));
+});
+afterEach(() => rmSync(temp, { recursive: true, force: true }));
+
+/** Runs the steps until one fails. Returns its exit code, and the outputs of all. */
+async function runAction(
+  given: Readonly<Record<string, string>>,
+): Promise<{ code: number; outputs: string }> {
+  const { inputs, runs } = parse(readFileSync(join(root, 'action.yml'), 'utf8')) as Action;
+  const outputFile = join(temp, 'outputs');
+  writeFileSync(outputFile, '');
+  const evaluate = (expression: string): string =>
+    expression.replaceAll(
+      /\$\{\{ inputs\.(\w+) \}\}/g,
+      (_, name) => given[name] ?? inputs[name]?.default ?? '',
+    );
+  let code = 0;
+  for (const { run, env = {} } of runs.steps) {
+    const values = Object.entries(env).map(([name, text]) => [name, evaluate(text)]);
+    const github = { GITHUB_ACTION_PATH: root, GITHUB_OUTPUT: outputFile, RUNNER_TEMP: temp };
+    const child = spawn('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', run], {
+      env: { ...process.env, ...github, ...Object.fromEntries(values) },
+      stdio: 'ignore',
+    });
+    code = await new Promise((done) => child.once('exit', (status) => done(status ?? -1)));
+    if (code !== 0) break;
+  }
+  return { code, outputs: readFileSync(outputFile, 'utf8') };
+}
+
+it('starts a cluster and returns its addresses', async () => {
+  const { code, outputs } = await runAction({ port: '0', replicas: '0' });
+  try {
+    expect([code, outputs]).toEqual([0, expect.stringMatching(/^addresses=(127\.0\.0\.1:\d+,?){3}\n$/)]);
+    const [first = ''] = outputs.slice('addresses='.length).split(',');
+    expect((await trib(['check', first])).code).toBe(0);
+  } finally {
+    expect((await trib(['down', '--dir', join(temp, 'trib-0')])).code).toBe(0);
+  }
+});
+
+it('fails if an input is wrong', async () => {
+  expect(await runAction({ port: '0', masters: 'three' })).toEqual({ code: 2, outputs: '' });
+});

@@ -1,0 +1,93 @@
+import { createServer } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { describe, expect, it } from 'vitest';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { type Ran, trib } from '../helpers/programs/run.ts';
+import { startAlone } from '../helpers/servers/clusters.ts';
+import { describeOnRedis7, needs } from '../helpers/servers/engines.ts';
+import { live, useSetUp, withPassword } from './connections.shared.ts';
+
+const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
+const ipv6Note = hasIpv6 ? '' : ' (skipped: this machine has no IPv6)';
+
+describeOnRedis7('connecting to a cluster', (redis7) => {
+  useSetUp(redis7);
+
+  it('skips a node that accepts connections but never replies', async () => {
+    const silent = createServer(() => {});
+    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
+    const address = silent.address();
+    const port = typeof address === 'object' && address !== null ? address.port : 0;
+    try {
+      const startMs = performance.now();
+      const ran = await withPassword(['info', `127.0.0.1:${port}`, live.addresses[0] ?? '']);
+      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      expect(performance.now() - startMs).toBeLessThan(12_000);
+    } finally {
+      silent.close();
+    }
+  });
+
+  it('queries all nodes in parallel, so hanging nodes cost little time', async () => {
+    const timed = async (): Promise<[ran: Ran, tookMs: number]> => {
+      const startMs = performance.now();
+      const ran = await withPassword(['check', live.addresses[0] ?? '']);
+      return [ran, performance.now() - startMs];
+    };
+    const [, usualMs] = await timed();
+    const stopped = live.nodes.slice(1);
+    for (const node of stopped) node.pause();
+    try {
+      const [ran, tookMs] = await timed();
+      // One after the other, the two nodes would take ten seconds more than usual.
+      expect(tookMs - usualMs).toBeLessThan(9500);
+      expect(ran.code).toBe(1);
+      for (const address of live.addresses.slice(1)) {
+        expect(ran.stdout).toMatch(
+          new RegExp(`Node ${address} is unreachable: .* did not answer .* within 5000 ms`),
+        );
+      }
+    } finally {
+      for (const node of stopped) node.resume();
+    }
+  });
+});
+
+describe.skipIf(!hasIpv6)(`IPv6${ipv6Note}`, needs('redis-server'), () => {
+  it('works for create, reshard and check', async () => {
+    const live = await startAlone(3, {
+      engine: 'redis-server',
+      directives: [['bind', '127.0.0.1 ::1']],
+      nodeTimeoutMs: 1000,
+    });
+    try {
+      const addresses = live.ports.map((port) => `[::1]:${port}`);
+      const made = await trib(['create', ...addresses, '--yes', '--wait']);
+      expect([made.code, made.stderr]).toEqual([0, '']);
+      const connection = await RawConnection.open(live.ports[2] ?? 0);
+      expect(await connection.text('SET', 'foo', 'bar')).toBe('OK');
+      connection.close();
+      const [first = '', , third = ''] = addresses;
+      const words = [
+        'reshard',
+        '::1',
+        String(live.ports[0]),
+        '--from',
+        third,
+        '--to',
+        first,
+        '--slots',
+        '1300',
+      ];
+      const moved = await trib([...words, '--yes', '--json']);
+      expect([moved.code, JSON.parse(moved.stdout).keys]).toEqual([0, 1]);
+      for (const seed of [[first], [`redis://${first}`], ['::1', String(live.ports[1])]]) {
+        const ran = await trib(['check', ...seed]);
+        expect([ran.code, ran.stderr]).toEqual([0, '']);
+        expect(ran.stdout).toContain(`(using node ${seed[0]?.includes('redis') ? first : `[::1]:`}`);
+      }
+    } finally {
+      await live.stop();
+    }
+  });
+});

@@ -1,0 +1,146 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { openTerminal, steady, type Terminal } from '../../helpers/programs/terminal.ts';
+import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+import { needs } from '../../helpers/servers/engines.ts';
+
+/** Replaces counts that depend on when Ctrl-C arrived. */
+function withoutCounts(screen: string): string {
+  return screen.replace(/^(Stopped:|Unfinished:|Finish the plan:| {2}. move |. Moved|. Keys:).*$/gm, (line) =>
+    line
+      .replace(/\d+(?= slots| keys| left| of | sent| found)/g, 'N')
+      .replace(/\d{4}-\d\d-\d\d \d\d:\d\d/, 'TIME'),
+  );
+}
+
+/** Removes the hint that appears only while a move takes longer. */
+function withoutHint(screen: string): string {
+  return screen.replace(/^. Keys: .* the maximum pause\.\n/m, '');
+}
+
+/** Replaces the clock and the measurements of `trib watch` by zeros, in the same columns. */
+function withoutMeasurements(screen: string): string {
+  const zeros = (measured: string): string => measured.replace(/\d/g, '0');
+  return screen
+    .replace(/\d\d:\d\d:\d\d/g, zeros)
+    .replace(/[\d.]+ MB/g, (size) => '0.0 MB'.padStart(size.length))
+    .replace(/\d+ ops\/s/g, (rate) => '0 ops/s'.padEnd(rate.length))
+    .replace(/(?<=MB +)\d+(?= )(?! ops)/g, (rate) => '0'.padStart(rate.length));
+}
+
+/**
+ * Removes the moment without a master, which `trib watch` sees only if it asks the nodes just then, and the empty lines
+ * that fill the screen.
+ */
+function withoutOutage(screen: string): string {
+  return screen
+    .replace(/^\S+ {2}(The cluster serves clients again|Nodes refuse clients: .*)\.\n/gm, '')
+    .replace(/\n{2,}/g, '\n\n');
+}
+
+/**
+ * Compares the terminal after each step of a session with a saved screen. `npx vitest run test/cli/terminal --update` updates
+ * the screens.
+ */
+describe.each([80, 120])('a session of %i columns', needs('redis-server'), (columns) => {
+  let live: LiveCluster;
+  let terminal: Terminal;
+  let seed = '';
+  beforeAll(async () => {
+    live = await startAlone(7, { engine: 'redis-server', nodeTimeoutMs: 1000 });
+    seed = live.addresses[0] ?? '';
+    terminal = await openTerminal({ columns });
+  });
+  afterAll(async () => {
+    await terminal?.close();
+    await live?.stop();
+  });
+
+  const keeps = (screen: string, name: string): Promise<void> =>
+    expect(`${steady(withoutHint(screen), live, terminal)}\n`).toMatchFileSnapshot(
+      `../../screens/${columns}/${name}.txt`,
+    );
+  const call = async (index: number, ...command: (string | number)[]): Promise<void> => {
+    const connection = await RawConnection.open(live.ports[index] ?? 0);
+    await connection.text(...command);
+    connection.close();
+  };
+
+  it('checks a lone node and creates a cluster', async () => {
+    await keeps(await terminal.run(`trib check ${seed}`), '01-check-lone-node');
+    await terminal.start(`trib create ${live.addresses.slice(0, 6).join(' ')} --replicas 1 --wait`);
+    await terminal.see('Can I set the above configuration?');
+    await terminal.press('y', 'Enter');
+    await keeps(await terminal.ended(), '02-create');
+    await terminal.run(`trib wait ${seed} --for ok,converged,replicas`);
+    await keeps(await terminal.run(`trib check ${seed}`), '03-check');
+    await keeps(await terminal.run(`trib nodes ${seed}`), '04-nodes');
+    await keeps(await terminal.run(`trib info ${seed}`), '05-info');
+  });
+
+  it('moves slots, stops after Ctrl-C and resumes', async () => {
+    await loadDataset(live.ports[0] ?? 0, makeDataset(5000, 1, Date.now()));
+    const [from = '', to = ''] = live.addresses;
+    const reshard = `trib reshard ${seed} --from ${from} --to ${to} --slots 1000`;
+    await terminal.start(`${reshard} --rate 100`);
+    await terminal.see('Do you want to proceed with the proposed reshard plan?');
+    await terminal.press('y', 'Enter');
+    await keeps(await terminal.see(/%.* left/), '06-reshard');
+    await terminal.press('C-c');
+    await keeps(withoutCounts(await terminal.ended()), '07-reshard-stopped');
+    expect(terminal.exitCode()).toBe(130);
+    const resumed = await terminal.run(`trib resume ${seed} --yes`);
+    await keeps(withoutCounts(resumed), '08-resume');
+  });
+
+  it('pauses a move and changes its rate', async () => {
+    const [from = '', to = ''] = live.addresses;
+    await terminal.start(`trib reshard ${seed} --from ${to} --to ${from} --slots 1000 --rate 50 --yes`);
+    await terminal.see(/^. Keys: .* the maximum pause\.$/m);
+    await terminal.press('p');
+    await keeps(await terminal.see(/%.* paused/), '09-paused');
+    await terminal.press('-', 'p');
+    await keeps(await terminal.see(/%.* at most 20 keys/), '10-new-rate');
+    await terminal.press(...Array.from({ length: 20 }, () => '+'));
+    await keeps(await terminal.ended(), '11-moved-back');
+  });
+
+  it('adds a node, rebalances and removes the node', async () => {
+    const added = live.addresses[6] ?? '';
+    const swapped = await terminal.run(`trib add-node ${seed} ${added}`);
+    expect(swapped).toContain('is not part of a cluster.');
+    expect(swapped).toContain('Usage: trib add-node NEW_HOST:PORT EXISTING_HOST:PORT');
+    await keeps(await terminal.run(`trib add-node ${added} ${seed}`), '12-add-node');
+    await keeps(await terminal.run(`trib rebalance ${seed} --use-empty-masters --yes`), '13-rebalance');
+    await keeps(await terminal.run(`trib del-node ${seed} ${added} --drain --yes`), '14-del-node');
+  });
+
+  it('checks and repairs a broken cluster', async () => {
+    for (const slot of [5, 6, 7]) {
+      await call(1, 'CLUSTER', 'SETSLOT', slot, 'IMPORTING', live.idOf(0));
+      await call(0, 'CLUSTER', 'SETSLOT', slot, 'MIGRATING', live.idOf(1));
+    }
+    // The owner first: the others would learn from it that it still has the slot.
+    for (const index of [2, 0, 1]) await call(index, 'CLUSTER', 'DELSLOTS', 16_383);
+    await keeps(await terminal.run(`trib check ${seed}`), '15-check-broken');
+    await keeps(await terminal.run(`trib fix ${seed} --yes`), '16-fix');
+    await live.kill(2);
+    await keeps(await terminal.run(`trib check ${seed}`), '17-check-master-away');
+  });
+
+  it('watches a failover', async () => {
+    await terminal.run(`trib wait ${seed} --for ok`);
+    await terminal.start(`trib watch ${seed}`);
+    await terminal.see('q: quit');
+    await live.kill(1);
+    await terminal.see('took over from');
+    await terminal.see(`Node ${live.addresses[1]} is unreachable`);
+    // The last problem, once the new master serves clients.
+    const settled = await terminal.see(/Masters without a replica: \S+, \S+\.\s+events/);
+    await keeps(withoutOutage(withoutMeasurements(settled)), '18-watch-failover');
+    await terminal.press('q');
+    await terminal.ended();
+    expect(terminal.exitCode()).toBe(0);
+  });
+});

@@ -1,0 +1,12 @@
+import { describe, it } from 'vitest';
+import { describeOn, knownServers } from '../../helpers/servers/engines.ts';
+import { mainJob, useSetUp } from './main-job.shared.ts';
+
+useSetUp();
+
+describe('Create, check and reshard', () => {
+  describeOn(['bundled', ...knownServers], (engine) => {
+    it('work on six nodes', () =>
+      mainJob(Array(6).fill(engine), { withRedisCli: engine === 'redis-server' }));
+  });
+});

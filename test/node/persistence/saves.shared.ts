@@ -1,0 +1,24 @@
+/** What the tests of saves.*test.ts share. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach } from 'vitest';
+import { until } from '../../helpers/servers/servers.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
+
+export let dir = '';
+export let node: Standalone;
+export const file = (): string => join(dir, 'dump.rdb');
+export const saved = (): Promise<void> =>
+  until(async () => (await node.info('rdb_bgsave_in_progress')) === '0', 'the end of a BGSAVE');
+
+export function useSetUp(): void {
+  beforeEach(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'trib-saves-'));
+    node = await startStandalone('bundled', ['--dir', dir]);
+  });
+  afterEach(async () => {
+    await node.stop();
+    rmSync(dir, { recursive: true, force: true });
+  });
+}

@@ -1,0 +1,226 @@
+import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { run, signalled, trib, tribScript } from '../helpers/programs/run.ts';
+import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { dir, first, keyCount, live, parts, useServers, useSetUp } from './backup.shared.ts';
+
+useSetUp();
+
+const keysIn = (file: string): number => {
+  const scanner = new RdbScanner();
+  const keys = scanner.feed(readFileSync(file)).filter(({ kind }) => kind === 'key');
+  scanner.end();
+  return keys.length;
+};
+
+describeOnRedis7('trib backup', (redis7) => {
+  useServers(redis7);
+
+  it('saves every key from replicas and writes a correct manifest', async () => {
+    const target = join(dir, 'new', 'backup');
+    const saved = await trib(['backup', first, target]);
+    expect([saved.code, saved.stderr]).toEqual([0, '']);
+    const names = readdirSync(target).sort();
+    expect(names.filter((name) => !name.endsWith('.rdb'))).toEqual(['backup.json', 'nodes.json']);
+    const manifest = JSON.parse(readFileSync(join(target, 'backup.json'), 'utf8'));
+    expect(manifest).toMatchObject({ format: 'trib-backup', version: 1, missingSlots: '' });
+    expect(manifest.files).toHaveLength(3);
+    let keys = 0;
+    for (const { file, bytes, sha256, slots, master, savedFrom } of manifest.files) {
+      const content = readFileSync(join(target, file));
+      expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
+      expect(slots).toMatch(/^\d+-\d+$/);
+      expect(savedFrom.id).not.toBe(master.id);
+      keys += keysIn(join(target, file));
+    }
+    expect(keys).toBe(keyCount);
+    const text = live
+      .normalise(saved.stdout)
+      .replaceAll(dir, '<dir>')
+      .replaceAll(/: [\d.]+ kB, sha256 [0-9a-f]{64}/g, ': <size>, sha256 <sha256>');
+    // The assignment of replicas to masters is random.
+    const shown = text
+      .replaceAll(/redis-node-127\.0\.0\.1-\d+-/g, 'redis-node-127.0.0.1-<port>-')
+      .replaceAll(/(?<=from its replica |replicates ).*/g, '<node>');
+    await expect(sortedParts(shown)).toMatchFileSnapshot('../transcripts/backup.txt');
+  });
+
+  it('prints events', async () => {
+    const json = await trib(['backup', first, join(dir, 'a'), '--json']);
+    expect(JSON.parse(json.stdout)).toMatchObject({
+      ok: true,
+      operation: 'backup',
+      outcome: 'done',
+      dir: join(dir, 'a'),
+      backup: { files: [{ rdbVersion: 10 }, {}, {}], missingSlots: '' },
+    });
+    const events = (await trib(['backup', first, join(dir, 'b'), '--events'])).stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const types = events.map(({ type }) => type).filter((type) => type !== 'progress');
+    expect(types.sort()).toEqual(
+      [
+        'checked',
+        ...Array(3).fill('file-started'),
+        ...Array(3).fill('file-saved'),
+        'backup-made',
+        'finished',
+      ].sort(),
+    );
+    expect(events.at(-1)).toMatchObject({ type: 'finished', ok: true, slots: 16384, keys: keyCount });
+  });
+
+  it.each<[string, (target: string) => void, string[], number, string]>([
+    ['no folder', () => {}, [], 2, 'Expected one DIR'],
+    ['two folders', () => {}, ['x', 'y'], 2, 'Expected one DIR'],
+    [
+      'a folder in use',
+      (target) => writeFileSync(join(target, 'notes'), ''),
+      [':DIR'],
+      2,
+      'is not empty: it contains notes',
+    ],
+    [
+      'a file in its place',
+      (target) => writeFileSync(join(target, 'f'), ''),
+      [':DIR/f'],
+      1,
+      'it is not a folder',
+    ],
+  ])('refuses %s and writes nothing', async (_, prepare, words, code, message) => {
+    prepare(dir);
+    const before = readdirSync(dir);
+    const refused = await trib(['backup', first, ...words.map((word) => word.replace(':DIR', dir))]);
+    expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
+    expect(readdirSync(dir)).toEqual(before);
+  });
+
+  it('reports a full disk and leaves the folder unchanged', async () => {
+    // Limit the file size, in blocks of 512 or 1024 bytes, below the size of a shard.
+    const command = `ulimit -f 40; exec "${process.execPath}" "${tribScript}" backup ${first} "${dir}/full"`;
+    const full = await run('sh', ['-c', command]);
+    expect(full.code).toBe(1);
+    expect(full.stderr).toContain(
+      `Cannot write the backup to ${dir}/full: the file is larger than the system allows.`,
+    );
+    expect(readdirSync(dir)).toEqual([]);
+  });
+
+  it.each(['SIGINT', 'SIGTERM'] as const)('%s removes the unfinished backup', async (signal) => {
+    const slow = await RawConnection.open(live.ports[3] ?? 0);
+    const replica = await RawConnection.open(live.ports[4] ?? 0);
+    // Delay every key to slow the snapshot down.
+    for (const node of [slow, replica]) await node.text('CONFIG', 'SET', 'rdb-key-save-delay', 5000);
+    try {
+      const ended = await signalled(['backup', first, join(dir, 'b')], signal, (stdout) =>
+        stdout.includes('>>> Node'),
+      );
+      expect(ended.code).toBe(signal === 'SIGINT' ? 130 : 143);
+      expect(ended.stderr).toContain('removing the unfinished backup');
+      expect(readdirSync(dir)).toEqual([]);
+    } finally {
+      for (const node of [slow, replica]) {
+        await node.text('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+        node.close();
+      }
+    }
+  });
+
+  it('refuses a cluster with open slots, except with --partial', async () => {
+    const [source, target] = await Promise.all(
+      [0, 1].map((index) => RawConnection.open(live.ports[index] ?? 0)),
+    );
+    if (source === undefined || target === undefined) throw new Error('two nodes');
+    await source.text('CLUSTER', 'SETSLOT', 0, 'MIGRATING', live.idOf(1));
+    await target.text('CLUSTER', 'SETSLOT', 0, 'IMPORTING', live.idOf(0));
+    try {
+      const refused = await trib(['backup', first, join(dir, 'open')]);
+      expect([refused.code, refused.stderr]).toEqual([
+        5,
+        expect.stringContaining('cannot be saved completely'),
+      ]);
+      expect(readdirSync(dir)).toEqual([]);
+      const partial = await trib(['backup', first, join(dir, 'open'), '--partial']);
+      expect([partial.code, partial.stderr]).toEqual([0, '']);
+      const nodes = JSON.parse(readFileSync(join(dir, 'open', 'nodes.json'), 'utf8'));
+      expect(nodes[0].migrating).toEqual({ 0: live.idOf(1) });
+    } finally {
+      await source.text('CLUSTER', 'SETSLOT', 0, 'STABLE');
+      await target.text('CLUSTER', 'SETSLOT', 0, 'STABLE');
+      source.close();
+      target.close();
+    }
+  });
+
+  it('accepts the folder of a killed backup but not of a running one', async () => {
+    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
+    const delayed = (microseconds: number): Promise<unknown> =>
+      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
+    const target = join(dir, 'b');
+    await delayed(3000);
+    const child = spawn(process.execPath, [tribScript, 'backup', first, target]);
+    try {
+      await until(() => parts(dir).length === 3, 'three partial files');
+      const second = await trib(['backup', first, target]);
+      expect([second.code, second.stderr]).toEqual([2, expect.stringContaining('Another backup is being')]);
+    } finally {
+      child.kill('SIGKILL');
+      await once(child, 'close');
+      await delayed(0);
+      for (const node of nodes) node.close();
+    }
+    expect(parts(dir)).toHaveLength(3);
+    const next = await trib(['backup', first, target]);
+    expect([next.code, next.stderr]).toEqual([0, '']);
+    expect(readdirSync(target).filter((name) => !name.endsWith('.rdb'))).toEqual([
+      'backup.json',
+      'nodes.json',
+    ]);
+  });
+
+  it('fails and leaves nothing if a shard fails', async () => {
+    const replica = live.nodes[4];
+    const slow = await RawConnection.open(replica?.port ?? 0);
+    await slow.text('CONFIG', 'SET', 'rdb-key-save-delay', 3000);
+    const child = spawn(process.execPath, [tribScript, 'backup', first, join(dir, 'b')]);
+    let stderr = '';
+    child.stderr.on('data', (chunk) => {
+      stderr += chunk;
+    });
+    await until(() => parts(dir).length === 3, 'three partial files');
+    slow.close();
+    await live.kill(4);
+    await once(child, 'close');
+    expect(child.exitCode).toBe(3);
+    expect(stderr).toContain(`The connection to 127.0.0.1:${replica?.port} was lost`);
+    expect(readdirSync(dir)).toEqual([]);
+    // From now on the master sends the data.
+    const saved = JSON.parse((await trib(['backup', first, join(dir, 'c'), '--json'])).stdout);
+    const own = saved.backup.files.filter(
+      (file: { master: { id: string }; savedFrom: { id: string } }) => file.master.id === file.savedFrom.id,
+    );
+    expect([saved.ok, own.length]).toEqual([true, 1]);
+  });
+});
+
+/** Sorts adjacent lines about files, which are saved in parallel. */
+function sortedParts(text: string): string {
+  const lines = text.split('\n');
+  const groups: string[][] = [];
+  for (const line of lines) {
+    const isFile = /^(>>> Node .* Saving|redis-node-)/.test(line);
+    const last = groups.at(-1);
+    if (line.startsWith('    from its replica') && last !== undefined) last.push(`${last.pop()}\n${line}`);
+    else if (isFile && last !== undefined && /^(>>> Node|redis-node)/.test(last[0] ?? '')) last.push(line);
+    else groups.push([line]);
+  }
+  return groups.flatMap((group) => group.sort()).join('\n');
+}

@@ -1,0 +1,71 @@
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { redisCli, run, trib } from '../helpers/programs/run.ts';
+import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { dir, first, live, parts, useServers, useSetUp } from './backup.shared.ts';
+
+useSetUp();
+
+describeOnRedis7('trib backup', (redis7) => {
+  useServers(redis7);
+
+  it('writes nodes.json and file names like redis-cli', async () => {
+    const [ours, theirs] = [join(dir, 'ours'), join(dir, 'theirs')];
+    mkdirSync(theirs);
+    expect((await trib(['backup', first, ours])).code).toBe(0);
+    expect((await redisCli(['--cluster', 'backup', first, theirs])).code).toBe(0);
+    const [own, other] = [ours, theirs].map((folder) => readFileSync(join(folder, 'nodes.json'), 'utf8'));
+    expect(own).toBe(other);
+    const names = (folder: string): string[] =>
+      readdirSync(folder)
+        .filter((name) => name !== 'backup.json')
+        .sort();
+    expect(names(ours)).toEqual(names(theirs));
+  });
+
+  const canMount = process.getuid?.() === 0 && process.platform === 'linux';
+  it.skipIf(!canMount)(
+    `reports a full file system${canMount ? '' : ' (skipped: only root can mount one)'}`,
+    async (context) => {
+      const mounted = await run('mount', ['-t', 'tmpfs', '-o', 'size=128k', 'trib-test', dir]);
+      if (mounted.code !== 0) return context.skip(`nothing can be mounted here: ${mounted.stderr}`);
+      try {
+        const full = await trib(['backup', first, dir]);
+        expect([full.code, full.stderr]).toEqual([
+          1,
+          `Cannot write the backup to ${dir}: the disk is full.\nIts files were deleted. The cluster is unchanged.\n`,
+        ]);
+        expect(readdirSync(dir)).toEqual([]);
+      } finally {
+        await run('umount', [dir]);
+      }
+    },
+  );
+
+  it('keeps nothing if slots change owners meanwhile', async () => {
+    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
+    const delayed = (microseconds: number): Promise<unknown> =>
+      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
+    await delayed(1500);
+    try {
+      const running = trib(['backup', first, join(dir, 'b')]);
+      await until(() => parts(dir).length === 3, 'three partial files');
+      // Move the slot directly, so that it moves before the backup ends even on a busy machine.
+      const [source, target] = nodes as [RawConnection, RawConnection];
+      const counts = await source.pipeline(
+        Array.from({ length: 100 }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
+      );
+      const slot = counts.indexOf(0);
+      for (const node of [target, source]) await node.text('CLUSTER', 'SETSLOT', slot, 'NODE', live.idOf(1));
+      const refused = await running;
+      expect([refused.code, refused.stderr]).toEqual([5, expect.stringContaining('Slots changed owners')]);
+      expect(readdirSync(dir)).toEqual([]);
+    } finally {
+      await delayed(0);
+      for (const node of nodes) node.close();
+    }
+  });
+});

@@ -1,0 +1,39 @@
+/** What the tests of backup.*test.ts share. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import type { Redis7 } from '../helpers/servers/engines.ts';
+
+const seed = 20_251_122;
+export const keyCount = 6000;
+
+export let dir: string;
+export let live: LiveCluster;
+export let first: string;
+
+export const parts = (dir: string): string[] =>
+  readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.part'));
+
+export function useSetUp(): void {
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), 'trib-backup-'));
+  });
+  afterEach(() => rmSync(dir, { recursive: true, force: true }));
+}
+
+export function useServers(redis7: Redis7): void {
+  beforeAll(async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      nodeTimeoutMs: 3000,
+      replicas: 1,
+      directives: [['repl-diskless-sync-delay', '0']],
+    });
+    first = live.addresses[0] ?? '';
+    await loadDataset(live.ports[0] ?? 0, makeDataset(keyCount, seed, Date.now()));
+  });
+  afterAll(() => live?.stop());
+}

@@ -1,0 +1,62 @@
+/**
+ * Compares trib with redis-cli: both repair the same broken states on redis-servers, one at a time.
+ * `npm run test:long -- states` tests a few hundred states and prints the table.
+ */
+
+import { describe, expect, it } from 'vitest';
+import {
+  allStates,
+  BrokenCluster,
+  type BrokenState,
+  isConflict,
+  type Outcome,
+} from '../helpers/faults/broken-states.ts';
+import { faultsOf, repairWithRedisCli, repairWithTrib, tableOf, tallyOf } from '../helpers/faults/repairs.ts';
+import { needs } from '../helpers/servers/engines.ts';
+
+const all = process.env['TRIB_STATES'] === 'all';
+const sampleSize = all ? Number(process.env['TRIB_STATES_SAMPLE'] ?? 320) : 8;
+const slot = 100;
+
+/** An even sample of all states, with another stride than the test on bundled nodes. */
+function sample(): BrokenState[] {
+  const states = allStates();
+  const step = states.length / sampleSize;
+  return Array.from(
+    { length: sampleSize },
+    (_, index) => states[Math.floor((index + 0.37) * step)] as BrokenState,
+  );
+}
+
+describe('Broken states on redis-server', needs('redis-server'), () => {
+  it(
+    'are repaired by trib without losing a key or overwriting a value, compared with redis-cli',
+    async () => {
+      const [byTrib, byRedisCli]: [Outcome[], Outcome[]] = [[], []];
+      const cluster = await BrokenCluster.start('redis-server');
+      try {
+        for (const state of sample()) {
+          const states = new Map([[slot, state]]);
+          await cluster.break(states);
+          const repaired = await repairWithTrib(cluster, states, false);
+          expect(faultsOf(states, repaired, false)).toEqual([]);
+          expect(repaired.ok).toBe(!isConflict(state));
+          byTrib.push(...repaired.outcomes.values());
+          await cluster.clear(states);
+          await cluster.break(states);
+          byRedisCli.push(...(await repairWithRedisCli(cluster, states)).values());
+          await cluster.clear(states);
+        }
+      } finally {
+        await cluster.stop();
+      }
+      const rows = [
+        ['trib fix', tallyOf(byTrib)],
+        ['redis-cli --cluster fix', tallyOf(byRedisCli)],
+      ] as const;
+      console.log(tableOf(rows));
+      expect(byTrib.length).toBe(sampleSize);
+    },
+    all ? 3_600_000 : 120_000,
+  );
+});

@@ -1,0 +1,124 @@
+import { expect, it } from 'vitest';
+import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
+import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { goOnWords, redisCli, signalled, trib } from '../helpers/programs/run.ts';
+import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import {
+  driftMs,
+  first,
+  from,
+  keyCount,
+  keysThere,
+  live,
+  load,
+  onMasters,
+  source,
+  useSetUp,
+} from './import.shared.ts';
+
+describeOnRedis7('trib import', (redis7) => {
+  useSetUp(redis7);
+  const someThere = async (): Promise<boolean> => (await keysThere()) > 500;
+  const migrated = (text: string): string[] =>
+    text
+      .split('\n')
+      .filter((line) => line.startsWith('Migrating '))
+      .sort();
+
+  it('moves keys of all types and prints the lines of redis-cli', async () => {
+    const expected = await load();
+    // redis-cli prints binary keys unescaped and cuts them at the first zero byte.
+    const printable = (line: string): boolean => !/bytes/.test(line) && !/^Migrating \d+ to/.test(line);
+    const theirs = await redisCli(
+      ['--cluster', 'import', first, '--cluster-from', from[1] ?? '', '--cluster-copy'],
+      { env: { TERM: 'dumb' } },
+    );
+    await onMasters('FLUSHALL');
+    const ours = await trib(['import', first, ...from, '--yes']);
+    expect([ours.code, ours.stderr]).toEqual([0, '']);
+    expect(migrated(ours.stdout)).toHaveLength(keyCount);
+    expect(migrated(ours.stdout).filter(printable)).toEqual(migrated(theirs.stdout).filter(printable));
+    const frame = (text: string): string[] =>
+      text.split('\n').filter((line) => /^(>>> Importing|\*\*\*)/.test(line));
+    expect(frame(ours.stdout)).toEqual(frame(theirs.stdout));
+    expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
+    expect(await source.client.text('DBSIZE')).toBe('0');
+  });
+
+  it('--copy keeps the keys on the source; the next run skips identical keys', async () => {
+    const expected = await load();
+    const copied = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
+    expect(copied).toMatchObject({ ok: true, operation: 'import', keys: { written: keyCount, already: 0 } });
+    expect(compareCopies(expected, await copiesOn([source.port]))).toEqual([]);
+    expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
+    const again = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
+    expect(again).toMatchObject({ ok: true, keys: { written: 0, already: keyCount, differing: [] } });
+    // Without --copy, identical keys are only deleted on the source.
+    const moved = JSON.parse((await trib(['import', first, ...from, '--yes', '--json'])).stdout);
+    expect(moved).toMatchObject({ ok: true, keys: { written: 0, already: keyCount } });
+    expect(await source.client.text('DBSIZE')).toBe('0');
+    expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
+  });
+
+  it('follows slots that move during the import', async () => {
+    await source.client.text('DEBUG', 'POPULATE', 60_000, 'key', 100);
+    const words = ['reshard', first, '--from', 'all', '--to', live.idOf(2), '--slots', '3000', '--yes'];
+    const [moved, imported] = await Promise.all([trib(words), trib(['import', first, ...from, '--yes'])]);
+    expect([moved.code, moved.stderr, imported.code, imported.stderr]).toEqual([0, '', 0, '']);
+    expect([await keysThere(), await source.client.text('DBSIZE')]).toEqual([60_000, '0']);
+    expect((await trib(['check', first])).code).toBe(0);
+  });
+
+  it.each<[string, string[]]>([
+    ['with --copy', ['--copy']],
+    ['without --copy', []],
+  ])('trib resume continues after kill -9 %s', async (_, more) => {
+    await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
+    const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
+    await signalled(words, 'SIGKILL', someThere);
+    expect(await keysThere()).toBeLessThan(100_000);
+    const resumed = await trib(['resume', first, '--yes', '--json']);
+    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    expect(await keysThere()).toBe(100_000);
+    expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '100000' : '0');
+  });
+
+  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
+    await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
+    const ended = await signalled(
+      ['import', first, ...from, '--yes', '--pipeline', '20'],
+      'SIGINT',
+      someThere,
+    );
+    expect(ended.code).toBe(130);
+    expect(await keysThere()).toBe(100_000 - Number(await source.client.text('DBSIZE')));
+    const words = goOnWords(ended);
+    expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
+    expect(await keysThere()).toBe(100_000);
+  });
+
+  it('reports a source that cannot connect to the masters', async () => {
+    const cut = await scriptedServer(([name = '']) => {
+      switch (name.toUpperCase()) {
+        case 'INFO':
+          return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
+        case 'SCAN':
+          return '*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n';
+        case 'MIGRATE':
+          return '-IOERR error or timeout reading to target instance\r\n';
+        default:
+          return '-ERR unknown command\r\n';
+      }
+    });
+    try {
+      const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
+      expect(refused.code).toBe(6);
+      expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
+      expect(refused.stderr).toContain('The source must reach the masters');
+    } finally {
+      await cut.stop();
+    }
+  });
+});
+
+const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;

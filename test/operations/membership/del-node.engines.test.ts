@@ -1,0 +1,132 @@
+import { afterEach, expect, it } from 'vitest';
+import { nodeById } from '../../../src/cluster/topology.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+let live: LiveCluster;
+afterEach(() => live?.stop());
+
+/** Several node timeouts, in which a removed node must not return. */
+const quietMs = 2500;
+
+async function knows(index: number, id: string): Promise<boolean> {
+  return (await live.linesOf(index)).some((line) => line.includes(id));
+}
+
+async function expectToStayAway(id: string, ...others: number[]): Promise<void> {
+  const endMs = performance.now() + quietMs;
+  while (performance.now() < endMs) {
+    expect(await Promise.all(others.map((index) => knows(index, id)))).toEqual(others.map(() => false));
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+}
+
+describeOnRedis7('trib del-node', (redis7) => {
+  it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
+    // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
+    live = await startCluster(6, {
+      ...redis7,
+      spares: 2,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
+    const seed = live.addresses[0] ?? '';
+    expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
+    const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
+    expect((await trib(follow)).code).toBe(0);
+    const client = await RawConnection.open(live.ports[6] ?? 0);
+    // The plan depends on whether node 7 has a replication offset, which a ping would give it at any time.
+    await client.text('FLUSHALL');
+    expect(await client.call('WAIT', 1, 30_000)).toBe(1);
+    // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
+    const removed = await trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' });
+    expect([removed.code, removed.stderr]).toEqual([0, '']);
+    await expect(live.normalise(removed.stdout)).toMatchFileSnapshot('../../transcripts/del-node.txt');
+    const topology = await live.topology();
+    expect(nodeById(topology, live.idOf(6))).toBeUndefined();
+    expect([0, 1, 2].map((index) => live.idOf(index))).toContain(nodeById(topology, live.idOf(7))?.masterId);
+    expect(await live.linesOf(6)).toHaveLength(1);
+    // The removed node closes the connections of its clients.
+    await expect(client.call('PING')).rejects.toThrow('closed');
+    await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
+  });
+
+  it('removes a node that is down, but not one that still owns slots', async () => {
+    live = await startCluster(4, {
+      ...redis7,
+      replicas: 0,
+      directives: [['cluster-require-full-coverage', 'no']],
+    });
+    const [seed = ''] = live.addresses;
+    expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
+    await live.kill(3);
+    const removed = await trib(['del-node', seed, live.idOf(3), '--yes']);
+    expect([removed.code, removed.stderr]).toEqual([0, '']);
+    expect(removed.stdout).not.toContain('CLUSTER RESET');
+    expect(await Promise.all([0, 1, 2].map((index) => knows(index, live.idOf(3))))).toEqual([
+      false,
+      false,
+      false,
+    ]);
+    await live.kill(2);
+    // Until they flag it, its peers list each attempt to reconnect as a connection.
+    for (const peer of [0, 1])
+      await until(async () => /master,fail/.test(String(await live.linesOf(peer))), 'a failing master');
+    const before = await live.fingerprint(0);
+    const refused = await trib(['del-node', seed, live.idOf(2), '--drain', '--yes']);
+    expect([refused.code, live.normalise(refused.stderr)]).toEqual([
+      5,
+      expect.stringContaining('[ERR] Node 127.0.0.1:7003 does not answer and still owns'),
+    ]);
+    expect(refused.stderr).toContain('trib fix');
+    expect((await live.fingerprint(0)).split('\n')).toHaveLength(before.split('\n').length);
+  });
+
+  it('refuses data loss and invalid input, and changes nothing', async () => {
+    live = await startCluster(3, { ...redis7, spares: 1 });
+    const [seed = ''] = live.addresses;
+    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
+      const before = await live.fingerprint(0, 1, 2, 3);
+      const refused = await trib(words);
+      expect(await live.fingerprint(0, 1, 2, 3)).toBe(before);
+      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
+    };
+    expect(await refusal('del-node', seed, live.idOf(1), '--yes')).toEqual([
+      5,
+      '[ERR] Node 127.0.0.1:7002 is not empty! Reshard data away and try again.',
+    ]);
+    expect(await refusal('del-node', seed, 'ffff', '--yes')).toEqual([
+      2,
+      'No node of the cluster matches "ffff".',
+    ]);
+    expect(await refusal('del-node', seed)).toEqual([2, 'Missing NODE, the node to remove.']);
+    expect(await refusal('del-node')).toEqual([2, 'Missing HOST:PORT, a node of the cluster.']);
+    expect(await refusal('del-node', seed, live.idOf(1), 'more')).toEqual([
+      2,
+      expect.stringContaining('too many.'),
+    ]);
+    expect(await refusal('del-node', '127.0.0.1:1', live.idOf(1))).toEqual([
+      3,
+      expect.stringContaining('Cannot connect to 127.0.0.1:1'),
+    ]);
+    expect(await refusal('del-node', seed, live.idOf(3), '--yes')).toEqual([
+      2,
+      expect.stringContaining('No node'),
+    ]);
+    expect(await refusal('del-node', seed, live.idOf(1), '--drain', '--dry-run')).toEqual([0, '']);
+    expect(await refusal('del-node', seed, live.idOf(1), '--drain')).toEqual([
+      2,
+      expect.stringContaining('Missing --yes.'),
+    ]);
+    // An empty master with an open slot.
+    expect((await trib(['add-node', live.addresses[3] ?? '', seed])).code).toBe(0);
+    await live.call(3, 'CLUSTER', 'SETSLOT', 7, 'IMPORTING', live.idOf(0));
+    expect(await refusal('del-node', seed, live.idOf(3), '--yes')).toEqual([
+      5,
+      'Slots are still moving between 127.0.0.1:7004 and another node, and either may have keys of them.',
+    ]);
+  });
+});

@@ -1,0 +1,86 @@
+import { afterEach, expect, it } from 'vitest';
+import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { startTraffic } from '../../helpers/clients/traffic.ts';
+import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { until } from '../../helpers/servers/servers.ts';
+
+let live: LiveCluster;
+afterEach(() => live?.stop());
+
+/** Several node timeouts, in which a removed node must not return. */
+const quietMs = 2500;
+
+async function knows(index: number, id: string): Promise<boolean> {
+  return (await live.linesOf(index)).some((line) => line.includes(id));
+}
+
+async function expectToStayAway(id: string, ...others: number[]): Promise<void> {
+  const endMs = performance.now() + quietMs;
+  while (performance.now() < endMs) {
+    expect(await Promise.all(others.map((index) => knows(index, id)))).toEqual(others.map(() => false));
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+}
+
+async function expectToStay(port: number, ...others: number[]): Promise<void> {
+  const endMs = performance.now() + quietMs;
+  while (performance.now() < endMs) {
+    const views = await Promise.all(others.map(async (index) => (await live.linesOf(index)).join('\n')));
+    for (const view of views) expect(view).toContain(`127.0.0.1:${port}@`);
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+}
+
+describeOnRedis7('trib del-node', (redis7) => {
+  it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
+    live = await startCluster(6, {
+      ...redis7,
+      replicas: 1,
+      directives: [['cluster-migration-barrier', '100']],
+    });
+    const [seed = ''] = live.addresses;
+    const dataset = makeDataset(5000, 20_261_120, Date.now());
+    await loadDataset(live.ports[1] ?? 0, dataset);
+    const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
+    await until(() => traffic.writes > 100, 'traffic');
+    const before = await live.topology();
+    const [replica] = replicasOf(before, live.idOf(0));
+    // HOST:PORT is the node to remove.
+    const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
+    expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
+    expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
+    await expectUndisturbed(traffic);
+    await expectNothingLost(live.ports[1] ?? 0, dataset);
+    const topology = await live.topology(1);
+    expect(topology.nodes).toHaveLength(5);
+    expect([live.idOf(1), live.idOf(2)]).toContain(nodeById(topology, replica?.id ?? '')?.masterId);
+    expect([1, 2].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([8192, 8192]);
+    expect((await trib(['check', live.addresses[1] ?? ''])).code).toBe(0);
+    // The reset has emptied the node, so it can be added again.
+    expect(await live.call(0, 'DBSIZE')).toBe(0);
+  });
+});
+
+/** The tests above run on Redis 7.0. */
+describeOn(allEngines, (engine) => {
+  it('trib del-node drains and removes a master', async () => {
+    live = await startCluster(4, { engine });
+    const [, seed = ''] = live.addresses;
+    const dataset = makeDataset(500, 20_261_121, Date.now());
+    await loadDataset(live.ports[1] ?? 0, dataset);
+    const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes']);
+    expect([removed.code, removed.stderr]).toEqual([0, '']);
+    await expectNothingLost(live.ports[1] ?? 0, dataset);
+    expect((await live.topology(1)).nodes).toHaveLength(3);
+    expect(await live.linesOf(0)).toHaveLength(1);
+    await expectToStayAway(live.idOf(0), 1, 2, 3);
+    // It can be added again at once, and stays.
+    const added = await trib(['add-node', live.addresses[0] ?? '', seed]);
+    expect([added.code, added.stderr]).toEqual([0, '']);
+    await expectToStay(live.ports[0] ?? 0, 1, 2, 3);
+  });
+});

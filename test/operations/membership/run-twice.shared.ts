@@ -1,0 +1,21 @@
+/** What the tests of run-twice.*test.ts share. */
+import { expect } from 'vitest';
+import { type Ran, trib } from '../../helpers/programs/run.ts';
+
+const run = (line: string): Promise<Ran> => trib(line.split(' '));
+
+export async function succeed(line: string): Promise<string> {
+  const { code, stdout, stderr } = await run(line);
+  expect({ code, stderr }, line).toEqual({ code: 0, stderr: '' });
+  return stdout;
+}
+
+export async function expectUnchanged(line: string): Promise<void> {
+  expect(JSON.parse(await succeed(`${line} --json`)), line).toMatchObject({ ok: true, unchanged: true });
+}
+
+export async function expectRefusal(line: string, code: number, text: string): Promise<string> {
+  const ran = await run(line);
+  expect([ran.code, ran.stderr], line).toEqual([code, expect.stringContaining(text)]);
+  return ran.stderr;
+}

@@ -1,0 +1,48 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { planReshard } from '../../../src/operations/reshard/plan.ts';
+import { countMovedSlots } from '../../../src/plan/slots-of-plan.ts';
+import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
+import { clusterOf } from '../../helpers/fakes/views.ts';
+import { request } from './reshard.shared.ts';
+
+describe('planReshard', () => {
+  it('moves only slots of the sources, each once, and never more than requested', () => {
+    const cluster = fc
+      .array(fc.integer({ min: 0, max: 16383 }), { minLength: 2, maxLength: 9 })
+      .map((cuts) => [...new Set([0, ...cuts])].sort((a, b) => a - b))
+      .filter((cuts) => cuts.length > 2)
+      .map((cuts) =>
+        cuts.map((first, index) => ({
+          number: index + 1,
+          slots: `${first}-${(cuts[index + 1] ?? 16384) - 1}`,
+        })),
+      );
+    fc.assert(
+      fc.property(cluster, fc.integer({ min: 1, max: 16384 }), (members, slots) => {
+        const topology = clusterOf(members);
+        let plan: ReturnType<typeof planReshard>;
+        try {
+          plan = planReshard(topology, request(1, slots));
+        } catch (error) {
+          expect(error).toMatchObject({ code: 'usage' });
+          return;
+        }
+        const seen = new SlotSet();
+        for (const step of plan.steps) {
+          if (step.kind !== 'move-slots') continue;
+          const owned = SlotSet.fromRanges(
+            topology.nodes.find(({ id }) => id === step.source.id)?.slots ?? [],
+          );
+          for (const slot of SlotSet.fromRanges(step.slots)) {
+            expect(owned.has(slot)).toBe(true);
+            expect(seen.add(slot)).toBe(true);
+          }
+        }
+        expect(seen.size).toBeLessThanOrEqual(slots);
+        expect(seen.size).toBe(countMovedSlots(plan));
+      }),
+      { numRuns: 60 },
+    );
+  });
+});

@@ -1,0 +1,101 @@
+import { describe, expect, it } from 'vitest';
+import type { Topology } from '../../../src/cluster/topology.ts';
+import { planReshard, type ReshardRequest } from '../../../src/operations/reshard/plan.ts';
+import { parseRanges } from '../../../src/operations/reshard/plan-range.ts';
+import { describeStep } from '../../../src/plan/plan.ts';
+import { countMovedSlots } from '../../../src/plan/slots-of-plan.ts';
+import {
+  clusterOf,
+  idOf,
+  type Member,
+  threeAndThree,
+  threeMasters,
+  topologyOf,
+  viewOf,
+} from '../../helpers/fakes/views.ts';
+import { request } from './reshard.shared.ts';
+
+const steps = (topology: Topology, wanted: ReshardRequest) =>
+  planReshard(topology, wanted).steps.map(describeStep);
+
+describe('planReshard', () => {
+  it('takes slots from each source in proportion, the largest source first, lowest slots first', () => {
+    expect(steps(clusterOf(threeAndThree), request(1, 1000))).toEqual([
+      'move slots 5461-5961 from 127.0.0.1:7002 to 127.0.0.1:7001',
+      'move slots 10923-11421 from 127.0.0.1:7003 to 127.0.0.1:7001',
+      'wait until all 6 nodes agree about slots',
+    ]);
+  });
+
+  it('takes slots only from the named sources, each counted once', () => {
+    expect(steps(clusterOf(threeMasters), request(1, 10, [3, 3]))[0]).toBe(
+      'move slots 10923-10932 from 127.0.0.1:7003 to 127.0.0.1:7001',
+    );
+  });
+
+  it('takes all slots if more are requested', () => {
+    expect(countMovedSlots(planReshard(clusterOf(threeMasters), request(1, 16384, [2])))).toBe(5462);
+  });
+
+  it.each<[string, ReshardRequest]>([
+    ['a target that is a replica', request(4, 10)],
+    ['a source that is a replica', request(1, 10, [4])],
+    ['a target that is a source', request(1, 10, [1, 2])],
+    ['no slots', request(1, 0)],
+    ['more slots than there are', request(1, 16385)],
+    ['a node that is not there', request(77, 1)],
+    ['no source', request(1, 1, [])],
+  ])('refuses %s', (_, wanted) => {
+    expect(() => planReshard(clusterOf(threeAndThree), wanted)).toThrow(
+      expect.objectContaining({ code: 'usage' }),
+    );
+  });
+
+  it('refuses a cluster with problems, and lists them', () => {
+    const holes: Member[] = [{ number: 1, slots: '0-5000' }, ...threeMasters.slice(1)];
+    expect(() => planReshard(clusterOf(holes), request(1, 10))).toThrow(
+      expect.objectContaining({
+        code: 'unsafe',
+        message: '*** Please fix your cluster problems before resharding',
+        hint: expect.stringContaining('460 slots have no master'),
+      }),
+    );
+  });
+
+  it('refuses slots that are open towards other nodes, and continues with those open between the ends', () => {
+    const open = (slots: string): Topology =>
+      clusterOf([{ number: 1, slots: '0-5460' }, { number: 2, slots }, ...threeMasters.slice(2)]);
+    const foreign = open(`5461-10922 [9000->-${idOf(3)}]`);
+    expect(() => planReshard(foreign, request(1, 10))).toThrow(expect.objectContaining({ code: 'unsafe' }));
+    const ours = open(`5461-10922 [9000->-${idOf(1)}]`);
+    expect(steps(ours, request(1, 3, [2]))[0]).toBe(
+      'move slots 5461-5462,9000 from 127.0.0.1:7002 to 127.0.0.1:7001',
+    );
+    // Open slots are completed, even if fewer slots are requested.
+    const several = open(`5461-10922 [9000->-${idOf(1)}] [9001->-${idOf(1)}]`);
+    expect(steps(several, request(1, 1, [2]))[0]).toContain('9000-9001');
+  });
+
+  it('ignores unreachable replicas and masters without slots', () => {
+    const members: Member[] = [
+      ...threeAndThree.slice(0, 5),
+      { number: 6, replicaOf: 3, epoch: 3, flags: 'fail' },
+    ];
+    const views = members.filter(({ number }) => number !== 6).map(({ number }) => viewOf(number, members));
+    const topology = topologyOf(views, [{ address: { host: '127.0.0.1', port: 7006 }, reason: 'away' }]);
+    expect(steps(topology, request(1, 10)).at(-1)).toBe('wait until all 5 nodes agree about slots');
+  });
+});
+
+describe('parseRanges', () => {
+  it('reads slots and ranges', () => {
+    expect(parseRanges('0-16383, 5')).toEqual([
+      { first: 0, last: 16383 },
+      { first: 5, last: 5 },
+    ]);
+  });
+
+  it.each(['', '1,', '16384', '9-8', '-1', '1-2-3', '1e3', '1.5'])('refuses "%s"', (text) => {
+    expect(() => parseRanges(text)).toThrow('neither a slot');
+  });
+});

@@ -1,0 +1,11 @@
+/** What the tests of unfit-servers.*test.ts share. */
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
+
+export async function textAt(address: string, ...words: string[]): Promise<string> {
+  const connection = await RawConnection.open(Number(address.split(':')[1]));
+  try {
+    return await connection.text(...words);
+  } finally {
+    connection.close();
+  }
+}

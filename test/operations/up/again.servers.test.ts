@@ -1,0 +1,53 @@
+/** `trib up` and `trib down` on a folder that they have used before, or use at the same time. */
+import { delimiter, dirname, relative } from 'node:path';
+import { expect, it } from 'vitest';
+import { systemClock } from '../../../src/core/clock.ts';
+import { killProcesses } from '../../../src/local/process.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { inspectDataset, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
+import { signalled, trib } from '../../helpers/programs/run.ts';
+import { describeOn, needs, programOf } from '../../helpers/servers/engines.ts';
+import { dir, nodes, succeed, upWords, useSetUp } from './again.shared.ts';
+
+useSetUp();
+const portOf = (index: number): number => nodes()[index]?.port ?? 0;
+
+async function ask(index: number, ...command: string[]): Promise<string> {
+  const connection = await RawConnection.open(portOf(index));
+  return connection.text(...command).finally(() => connection.close());
+}
+
+describeOn(['bundled', 'valkey-9'], (server) => {
+  const engine = server === 'bundled' ? server : relative('.', programOf(server));
+
+  it('restarts killed masters without --keep, and loses no key', async () => {
+    await succeed(...upWords('--engine', engine));
+    const keys = makeDataset(200, 31, Date.now());
+    await loadDataset(portOf(0), keys);
+    await succeed('wait', `127.0.0.1:${portOf(0)}`, '--for', 'replicas');
+    await killProcesses(nodes().slice(0, 2), systemClock);
+    expect(await succeed('up', '--dir', dir)).toContain('Restarting 2 of the 6 nodes');
+    await succeed('status', '--dir', dir);
+    expect(await inspectDataset(portOf(0), keys)).toMatchObject({ lost: 0, wrong: 0 });
+  });
+
+  it('finishes after a killed run, and warns of keys that are gone', async () => {
+    const words = upWords('--engine', engine, '--replicas', '0', '--if-not-exists');
+    await signalled(words, 'SIGKILL', () => nodes().length > 0);
+    await succeed(...words);
+    await killProcesses(nodes().slice(0, 1), systemClock);
+    expect(await succeed(...words)).toContain(`The keys of 127.0.0.1:${portOf(0)} were in memory only`);
+    await succeed('status', '--dir', dir);
+  });
+});
+
+it('restarts a master of valkey-server after its Sentinels have replaced it', needs('valkey-9'), async () => {
+  const env = { PATH: dirname(programOf('valkey-9')) + delimiter + process.env['PATH'] };
+  const words = upWords('--sentinel', '--engine', 'valkey-server', '--json');
+  expect(JSON.parse((await trib(words, { env })).stdout).engine).toBe('valkey-server');
+  await ask(0, 'SET', 'a', '1');
+  await succeed('wait', `127.0.0.1:${portOf(2)}`, '--for', 'replicas');
+  await killProcesses(nodes().slice(0, 1), systemClock);
+  expect(await trib(words, { env })).toMatchObject({ code: 0 });
+  expect([await ask(0, 'GET', 'a'), await ask(1, 'GET', 'a')]).toEqual(['1', '1']);
+});

@@ -1,0 +1,3 @@
+import { itSearches } from './search.shared.ts';
+
+itSearches('slow');

@@ -1,0 +1,68 @@
+import { cpSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { trib } from '../helpers/programs/run.ts';
+import {
+  clusterData,
+  clusterIn,
+  copyOf,
+  digest,
+  dir,
+  expectDone,
+  nodeCount,
+  ports,
+  released,
+  rewrite,
+  useSetUp,
+} from './data.shared.ts';
+
+useSetUp();
+
+describe('files from version 0.1.0', () => {
+  it('resume finishes a reshard that was killed', async () => {
+    const copy = copyOf('interrupted');
+    const cluster = clusterIn(join(copy, 'cluster'));
+    const state = { XDG_STATE_HOME: join(dir, 'state') };
+    cpSync(join(copy, 'state-trib'), join(dir, 'state', 'trib'), { recursive: true });
+    const seed = `127.0.0.1:${ports[0]}`;
+    await expectDone(['up', '--dir', cluster, '--keep', '--detach'], state);
+    try {
+      const checked = await trib(['check', seed], { env: state });
+      expect([checked.code, checked.stdout.includes('8338')]).toEqual([1, true]);
+      await expectDone(['resume', seed, '--yes'], state);
+      await expectDone(['check', seed], state);
+      expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
+    } finally {
+      await expectDone(['down', '--dir', cluster], state);
+    }
+  });
+});
+
+describe('files from commit bbbe43d', () => {
+  it('sync reads its state; the backup, the plans and the topology file still fit', async () => {
+    const clusters = ['source', 'target'].map((name) => clusterIn(copyOf(`bbbe43d/${name}`)));
+    const [target = '', source = ''] = [0, nodeCount].map((index) => `127.0.0.1:${ports[index]}`);
+    try {
+      // At once, before another test takes one of the ports.
+      await Promise.all(
+        clusters.map((cluster) => expectDone(['up', '--dir', cluster, '--keep', '--detach'])),
+      );
+      const files = copyOf('bbbe43d/plans');
+      for (const plan of readdirSync(files)) await expectDone(['apply', join(files, plan), '--dry-run']);
+      cpSync(join(released, 'bbbe43d/exported.yaml'), join(dir, 'exported.yaml'));
+      rewrite(join(dir, 'exported.yaml'));
+      await expectDone(['diff', join(dir, 'exported.yaml')]);
+      const state = ['--state-dir', copyOf('bbbe43d/sync-state'), '--allow-data-loss'];
+      const sync = ['sync', target, '--from', source, '--once', '--yes', ...state];
+      // The state has no fingerprints, and the target has restarted. The hint is that for a known sync.
+      expect(await trib(sync)).toMatchObject({
+        code: 5,
+        stderr: expect.stringMatching(/delete 1 key:\n +- gone\n.*do not sync again/),
+      });
+      await expectDone([...sync, '--replace-target']);
+      await expectDone(['verify', target, '--from', join(released, 'bbbe43d/backup')]);
+    } finally {
+      for (const cluster of clusters) await trib(['down', '--dir', cluster]);
+    }
+  });
+});

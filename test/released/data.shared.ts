@@ -1,0 +1,73 @@
+/** What the tests of data.*test.ts share. */
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect } from 'vitest';
+import { freePorts } from '../../src/core/ports.ts';
+import { systemRandom } from '../../src/core/random.ts';
+import { type Ran, run, trib } from '../helpers/programs/run.ts';
+
+// Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
+// Sentinel), commit bbbe43d from 15600 and 15610, and bus ports 10000 above.
+// The tests open copies with free ports instead.
+export const released = join(import.meta.dirname, '../fixtures/released');
+export const nodeCount = 6;
+
+/** Output of digest.mjs for the data of the kept cluster, and for database 3 of the standalone server. */
+export const clusterData = [
+  '39 keys (hash 4, list 4, set 4, stream 2, string 22, zset 3) functions released:03e7530e',
+  'sha256 f0fb1abe48ee05c1cf9a19626e907927b11609fc2e38982f341f547978084cf4',
+].join(' ');
+
+export let dir: string;
+export let ports: number[];
+
+function onFreePorts(text: string): string {
+  return text.replaceAll(/\b([123])5(40|50|52|60|61)([0-5])\b/g, (_, kind, series, index) =>
+    String(
+      (ports[Number(index) + (kind === '3' ? 2 : 0) + (series === '60' ? nodeCount : 0)] ?? 0) +
+        (kind === '2' ? 10_000 : 0),
+    ),
+  );
+}
+
+/** Copies a fixture and replaces the ports in its files. */
+export function copyOf(name: string): string {
+  const copy = join(dir, name);
+  cpSync(join(released, name), copy, { recursive: true });
+  for (const file of readdirSync(copy, { recursive: true, encoding: 'utf8' }))
+    if (/\.(json|conf|yaml)$/.test(file)) rewrite(join(copy, file));
+  return copy;
+}
+
+export function rewrite(file: string): void {
+  writeFileSync(file, onFreePorts(readFileSync(file, 'utf8')));
+}
+
+/** Renames the folders of a kept cluster's nodes to their new ports. */
+export function clusterIn(copy: string): string {
+  // In two steps, because a free port may be the old port of another node.
+  const names = readdirSync(copy);
+  for (const name of names) renameSync(join(copy, name), join(copy, `${name}.old`));
+  for (const name of names) renameSync(join(copy, `${name}.old`), join(copy, onFreePorts(name)));
+  return copy;
+}
+
+export async function expectDone(words: readonly string[], env: Record<string, string> = {}): Promise<Ran> {
+  const ran = await trib(words, { env });
+  expect([words[0], ran.code, ran.stderr]).toEqual([words[0], 0, '']);
+  return ran;
+}
+
+export async function digest(...words: (string | number)[]): Promise<string> {
+  const script = join(import.meta.dirname, 'digest.mjs');
+  return (await run(process.execPath, [script, ...words.map(String)])).stdout.trim();
+}
+
+export function useSetUp(): void {
+  beforeEach(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'trib-released-'));
+    ports = await freePorts(nodeCount + 3, systemRandom);
+  });
+  afterEach(() => rmSync(dir, { recursive: true, force: true }));
+}
