@@ -61,7 +61,7 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
     process.stdout.write(`${JSON.stringify({ ...eventHead(), type: 'failed', ...data })}\n`);
   } else if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
     const { failureLines } = await import('./views/terminal/failure.ts');
-    writeError(`${failureLines(failure).join('\n')}\n`);
+    writeError(`${failureLines(failure.code, failure.message, failure.hint).join('\n')}\n`);
   } else {
     const hint = failure.hint === undefined ? '' : `${failure.hint}\n`;
     writeError(`${failure.message}\n${hint}`);

@@ -23,9 +23,9 @@ import { withFields } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
 import type { Session } from './session.ts';
 import { tolerateLostOutput } from './standard-streams.ts';
-import type { Output } from './views/output.ts';
+import type { Output, View } from './views/output.ts';
 import { accountNotes, preflightNotes } from './views/safety-notes.ts';
-import { type View, viewFor } from './views/view.ts';
+import { viewFor } from './views/view.ts';
 
 interface Setup {
   readonly output: Output;

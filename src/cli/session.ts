@@ -75,6 +75,5 @@ export function writeJson(session: Session, document: unknown): void {
 
 /** Writes the line with which redis-cli begins, for scripts that read a pipe. */
 export function writeHeadline(session: Session, text: string): void {
-  if (session.mode === 'human' && !session.isTerminal)
-    session.write(`${session.paint('bold', `>>> ${text}`)}\n`);
+  if (session.mode === 'human' && !session.isTerminal) session.write(`>>> ${text}\n`);
 }

@@ -7,6 +7,16 @@ export function expectSystemError(error: unknown): void {
   if (error instanceof TribError || codeOf(error) === '') throw error;
 }
 
+/** Undefined if a system call fails. */
+export function unlessSystemError<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch (error) {
+    expectSystemError(error);
+    return undefined;
+  }
+}
+
 /** For `catch`: the value that stands for a failed system call. */
 export function ifSystemError<const T>(value: T): (error: unknown) => T {
   return (error) => {

@@ -7,7 +7,7 @@ import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { expectSystemError } from '../core/expected-errors.ts';
+import { unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 
 const pauseMs = 50;
@@ -29,34 +29,25 @@ export async function withLock<Result>(
   try {
     return await work();
   } finally {
-    ignoringErrors(() => rmSync(own));
+    unlessSystemError(() => rmSync(own));
   }
 }
 
 function tryLock(dir: string, own: string): boolean {
   // A full disk must not keep `trib down` from its work; `trib up` reports it with its first file.
-  ignoringErrors(() => writeFileSync(own, ''));
+  unlessSystemError(() => writeFileSync(own, ''));
   let isFree = true;
-  for (const name of ignoringErrors(() => readdirSync(dir)) ?? []) {
+  for (const name of unlessSystemError(() => readdirSync(dir)) ?? []) {
     const [, pid, startId = ''] = /^trib-lock\.(\d+)\.(\w*)$/.exec(name) ?? [];
     if (pid === undefined || join(dir, name) === own) continue;
     if (stillRuns(Number(pid), startId)) isFree = false;
-    else ignoringErrors(() => rmSync(join(dir, name)));
+    else unlessSystemError(() => rmSync(join(dir, name)));
   }
-  if (!isFree) ignoringErrors(() => rmSync(own));
+  if (!isFree) unlessSystemError(() => rmSync(own));
   return isFree;
 }
 
 /** Keeps a folder with other files: those of the user, or the lock of the next process. */
 export function removeIfEmpty(dir: string): void {
-  ignoringErrors(() => rmdirSync(dir));
-}
-
-function ignoringErrors<Result>(action: () => Result): Result | undefined {
-  try {
-    return action();
-  } catch (error) {
-    expectSystemError(error);
-    return undefined;
-  }
+  unlessSystemError(() => rmdirSync(dir));
 }

@@ -12,7 +12,7 @@ import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { expectSystemError } from '../core/expected-errors.ts';
+import { unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { childEnvironment } from './child-environment.ts';
@@ -120,15 +120,8 @@ export async function killProcesses(nodes: readonly NodeProcess[], clock: Clock)
 }
 
 export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals): void {
-  for (const node of nodes) {
-    if (!isRunning(node)) continue;
-    try {
-      process.kill(node.pid, signal);
-    } catch (error) {
-      expectSystemError(error);
-      // The process has ended in the meantime.
-    }
-  }
+  // A process can end between the check and the signal.
+  for (const node of nodes) if (isRunning(node)) unlessSystemError(() => process.kill(node.pid, signal));
 }
 
 /**
@@ -204,11 +197,7 @@ function stateOf(
 
 /** Returns the last three lines of a node's log as one line. */
 function lastLogLines(dir: string): string {
-  try {
-    const lines = readFileSync(join(dir, LOG_FILE), 'utf8').trim().split('\n');
-    return lines.slice(-3).join(' | ') || 'it logged nothing';
-  } catch (error) {
-    expectSystemError(error);
-    return 'it has no log';
-  }
+  const log = unlessSystemError(() => readFileSync(join(dir, LOG_FILE), 'utf8'));
+  if (log === undefined) return 'it has no log';
+  return log.trim().split('\n').slice(-3).join(' | ') || 'it logged nothing';
 }

@@ -7,12 +7,12 @@ import { freePorts, portsFrom } from '../core/ports.ts';
 import type { Random } from '../core/random.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import type { Engine } from './engine.ts';
-import { fileCommand, nodeCommand } from './engine.ts';
+import { programOf } from './engine.ts';
 import { passwordDirectives } from './password.ts';
 import type { StartedNode, WaitingNode } from './process.ts';
 import { prepareNodeProcess, stopProcesses, waitUntilReady } from './process.ts';
 import type { LocalCluster, LocalNode } from './state.ts';
-import type { ClusterTls } from './tls.ts';
+import { type ClusterTls, type Directives, listenDirectives } from './tls.ts';
 
 export interface StartRequest {
   readonly engine: Engine;
@@ -24,7 +24,7 @@ export interface StartRequest {
   /** An existing folder, in which each node gets its own. */
   readonly dir: string;
   readonly nodeTimeoutMs: number;
-  readonly directives: readonly (readonly [string, string])[];
+  readonly directives: Directives;
   /** The password of the nodes. Undefined: none. */
   readonly credentials?: Credentials | undefined;
   /** Undefined: no TLS. */
@@ -113,12 +113,7 @@ export async function restartNodes(
 ): Promise<RunningNode[]> {
   const nodes: PreparedNode[] = [];
   try {
-    for (const { port, dir, sentinel } of former) {
-      const hasFile = existsSync(join(request.dir, dir, configFileOf(sentinel === true)));
-      nodes.push(
-        hasFile ? prepareFromFile(request, port, dir, sentinel === true) : prepareNode(request, port, dir),
-      );
-    }
+    for (const node of former) nodes.push(prepareNode(request, node));
     onStart(nodes);
     for (const node of nodes) node.run();
     await waitUntilAllReady(request, nodes, clock);
@@ -159,36 +154,43 @@ function prepareNewNode(request: NodeRequest, port: number, nodesConf: string | 
   try {
     const { file } = request;
     if (nodesConf !== undefined) writeFileSync(join(path, 'nodes.conf'), nodesConf, { mode: 0o600 });
-    if (file === undefined) return prepareNode(request, port, dir);
-    writeFileSync(join(path, configFileOf(file.isSentinel)), file.text(port), { mode: 0o600 });
-    return prepareFromFile(request, port, dir, file.isSentinel);
+    if (file !== undefined)
+      writeFileSync(join(path, configFileOf(file.isSentinel)), file.text(port), { mode: 0o600 });
+    return prepareNode(request, { port, dir, sentinel: file?.isSentinel || undefined });
   } catch (error) {
     rmSync(path, { recursive: true });
     throw error;
   }
 }
 
-function prepareFromFile(
-  { engine, program, dir: parent }: NodeRequest,
-  port: number,
-  dir: string,
-  isSentinel: boolean,
+/** A node with a configuration file in its folder gets nothing else. */
+function prepareNode(
+  request: NodeRequest,
+  { port, dir, sentinel }: Omit<LocalNode, 'pid' | 'startId'>,
 ): PreparedNode {
-  const command = fileCommand(engine, program, configFileOf(isSentinel), isSentinel);
-  const node = { ...prepareNodeProcess(command, join(parent, dir)), port, dir };
-  return isSentinel ? { ...node, sentinel: true } : node;
+  const program = programOf(request.engine, request.program);
+  const path = join(request.dir, dir);
+  const file = configFileOf(sentinel === true);
+  if (existsSync(join(path, file))) {
+    const command = [...program, file, ...(sentinel ? ['--sentinel'] : [])];
+    return { ...prepareNodeProcess(command, path), port, dir, sentinel };
+  }
+  const input = request.credentials && passwordDirectives(request.credentials);
+  const command = [...program, ...(input === undefined ? [] : ['-']), ...clusterArguments(request, port)];
+  return { ...prepareNodeProcess(command, path, input), port, dir };
 }
 
-function prepareNode(request: NodeRequest, port: number, dir: string): PreparedNode {
-  const { engine, nodeTimeoutMs, directives, credentials } = request;
-  const text = credentials === undefined ? undefined : passwordDirectives(credentials);
-  const command = nodeCommand(engine, {
-    program: request.program,
-    port,
-    nodeTimeoutMs,
-    directives,
-    tls: request.tls?.files,
-    readsInput: text !== undefined,
-  });
-  return { ...prepareNodeProcess(command, join(request.dir, dir), text), port, dir };
+/** Unless a directive enables persistence, the node only writes nodes.conf. */
+function clusterArguments({ tls, nodeTimeoutMs, directives }: NodeRequest, port: number): string[] {
+  const all: Directives = [
+    ...listenDirectives(port, tls?.files),
+    ['cluster-enabled', 'yes'],
+    ['cluster-node-timeout', String(nodeTimeoutMs)],
+    ['save', ''],
+    ['appendonly', 'no'],
+    // By default, a master waits five seconds for more replicas before it sends the first snapshot.
+    ['repl-diskless-sync-delay', '0'],
+    ...directives,
+  ];
+  return all.flatMap(([name, value]) => [`--${name}`, value]);
 }

@@ -1,15 +1,6 @@
 /** Saves the state of a local cluster from `trib up` to `trib down`, as one file that is replaced atomically. */
 
-import {
-  closeSync,
-  fsyncSync,
-  lstatSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  writeSync,
-} from 'node:fs';
+import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -66,6 +57,14 @@ export function addressOf({ port }: Pick<LocalNode, 'port'>): Address {
   return { host: '127.0.0.1', port };
 }
 
+export function sentinelsIn(nodes: readonly LocalNode[]): LocalNode[] {
+  return nodes.filter(({ sentinel }) => sentinel === true);
+}
+
+export function serversIn(nodes: readonly LocalNode[]): LocalNode[] {
+  return nodes.filter(({ sentinel }) => sentinel !== true);
+}
+
 /** The engine as --engine names it. */
 export function engineName({ engine, program }: Pick<LocalCluster, 'engine' | 'program'>): string {
   return program ?? engine;
@@ -99,13 +98,7 @@ export function ensureDir(dir: string): boolean {
 
 export function writeState(dir: string, cluster: LocalCluster): void {
   const path = join(dir, STATE_FILE);
-  const file = openSync(`${path}.new`, 'w', 0o600);
-  try {
-    writeSync(file, `${JSON.stringify(cluster, undefined, 2)}\n`);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  writeFileSync(`${path}.new`, `${JSON.stringify(cluster, undefined, 2)}\n`, { mode: 0o600, flush: true });
   renameSync(`${path}.new`, path);
 }
 

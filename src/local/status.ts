@@ -1,13 +1,10 @@
 /** Reports which processes of a local cluster are running, and the health of the cluster. */
-
-import { defaultClientOptions } from '../client/node-client.ts';
-import { ClientPool } from '../client/pool.ts';
 import type { Finding } from '../cluster/finding.ts';
 import { findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { type Clock, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import { openPool } from '../runtime/open-pool.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
 import { findGroupProblems } from '../sentinel/health.ts';
@@ -15,7 +12,7 @@ import { surveyGroup } from '../survey/sentinels.ts';
 import { survey } from '../survey/survey.ts';
 import { credentialsFor } from './password.ts';
 import { isRunning } from './process.ts';
-import { type LocalCluster, type LocalNode, readState } from './state.ts';
+import { addressOf, type LocalCluster, type LocalNode, readState, sentinelsIn } from './state.ts';
 import { readTls, tlsFilesOf } from './tls.ts';
 
 interface CheckedGroup {
@@ -40,37 +37,33 @@ export interface Status {
  * Connects with the TLS files that the state of the cluster names. Throws a TribError if the folder has no cluster, a
  * running node does not reply, or the password is missing.
  */
-export async function status(
-  dir: string,
-  given: Credentials | undefined = undefined,
-  clock: Clock = systemClock,
-): Promise<Status> {
+export async function status(dir: string, given: Credentials | undefined): Promise<Status> {
   const cluster = readState(dir);
   if (cluster === undefined) {
     throw new TribError('failed', `No cluster was started from ${dir}.`, { hint: 'Start one with trib up.' });
   }
   const running = cluster.nodes.filter(isRunning);
   const ended = cluster.nodes.filter((node) => !running.includes(node));
-  const [first] = running;
-  if (first === undefined) return { cluster, running, ended, topology: undefined, findings: [], ok: false };
+  const unchecked = { cluster, running, ended, topology: undefined, findings: [], ok: false };
+  if (running.length === 0) return unchecked;
   const credentials = cluster.password === undefined ? given : credentialsFor(dir, cluster.password, given);
   const tls = cluster.tls && readTls(tlsFilesOf(dir, cluster.tls)).settings;
-  const pool = new ClientPool({ ...defaultClientOptions, credentials, tls }, clock);
-  const isHealthy = ended.length === 0;
+  const pool = openPool({ credentials, tls });
   try {
-    if (cluster.masterName !== undefined) {
-      const sentinels = running.filter(({ sentinel }) => sentinel === true);
-      if (sentinels.length === 0)
-        return { cluster, running, ended, topology: undefined, findings: [], ok: false };
-      const seeds = sentinels.map(({ port }) => ({ host: '127.0.0.1', port }));
-      const group = await surveyGroup(pool, seeds);
-      const checkedGroup = { group, findings: findGroupProblems(group) };
-      const ok = isHealthy && !hasErrors(checkedGroup.findings);
-      return { cluster, running, ended, topology: undefined, findings: [], checkedGroup, ok };
+    if (cluster.masterName === undefined) {
+      const topology = await survey(pool, running.slice(0, 1).map(addressOf));
+      const findings = findProblems(topology);
+      return { ...unchecked, topology, findings, ok: ended.length === 0 && !hasErrors(findings) };
     }
-    const topology = await survey(pool, [{ host: '127.0.0.1', port: first.port }]);
-    const findings = findProblems(topology);
-    return { cluster, running, ended, topology, findings, ok: isHealthy && !hasErrors(findings) };
+    const seeds = sentinelsIn(running).map(addressOf);
+    if (seeds.length === 0) return unchecked;
+    const group = await surveyGroup(pool, seeds);
+    const findings = findGroupProblems(group);
+    return {
+      ...unchecked,
+      checkedGroup: { group, findings },
+      ok: ended.length === 0 && !hasErrors(findings),
+    };
   } finally {
     pool.close();
   }

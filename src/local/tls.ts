@@ -95,17 +95,25 @@ export async function testTls(files: TlsFiles): Promise<ClusterTls> {
   );
 }
 
-function readMaterial({ cacert, cert, key }: TlsFiles): {
-  readonly authority: Buffer;
-  readonly identity: { readonly cert: Buffer; readonly key: Buffer };
-} {
+function readMaterial({ cacert, cert, key }: TlsFiles) {
   const authority = read(cacert);
   if (!holdsCertificate(authority)) throw new TribError('usage', `${cacert} contains no PEM certificate.`);
   return { authority, identity: { cert: read(cert), key: read(key) } };
 }
 
+/** Directives of redis.conf: name and value. */
+export type Directives = readonly (readonly [string, string])[];
+
+/** Makes a node listen on 127.0.0.1; with `files`, for TLS only. */
+export function listenDirectives(port: number, files: TlsFiles | undefined): Directives {
+  return [
+    ...(files === undefined ? ([['port', String(port)]] as const) : tlsDirectives(port, files)),
+    ['bind', '127.0.0.1'],
+  ];
+}
+
 /** Clients need no certificate, because they authenticate with a password. Nodes always present theirs. */
-export function tlsDirectives(port: number, files: TlsFiles): (readonly [string, string])[] {
+function tlsDirectives(port: number, files: TlsFiles): Directives {
   return [
     ['port', '0'],
     ['tls-port', String(port)],

@@ -1,12 +1,23 @@
 /** What clusters in the test process and clusters of processes have in common. */
+
 import { TribError } from '../core/errors.ts';
 import { restore } from '../operations/restore/run.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
+import type { Secrets } from './access.ts';
 import { TestGroup } from './group.ts';
 import { HeldSlot } from './held-slot.ts';
 import type { TestNode } from './node.ts';
 import { anArray, checkOptions } from './options.ts';
 import { Snapshot } from './snapshot.ts';
+
+export interface ClusterSettings {
+  readonly masters: number;
+  /** Per master. */
+  readonly replicas: number;
+  readonly spares: number;
+  readonly config: Readonly<Record<string, string>>;
+  readonly secrets: Secrets;
+}
 
 /** The first masters come first in `nodes`. */
 export abstract class TestCluster extends TestGroup {

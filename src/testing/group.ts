@@ -1,7 +1,9 @@
 /** What all groups of nodes for tests have in common: clusters, and servers with Sentinels. */
+
 import { delay, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { Access, ClientTls } from './access.ts';
+import { Network } from './in-process/network.ts';
 import type { TestEvent, TestNode } from './node.ts';
 
 const lookEveryMs = 5;
@@ -9,6 +11,8 @@ const lookEveryMs = 5;
 export abstract class TestGroup implements AsyncDisposable {
   /** All nodes, killed ones too. */
   abstract readonly nodes: readonly TestNode[];
+  /** @internal Connects the nodes that are in this process. */
+  readonly network = new Network();
 
   /** For clients. Undefined without a password. */
   get password(): string | undefined {
@@ -21,9 +25,13 @@ export abstract class TestGroup implements AsyncDisposable {
   }
 
   /** Commands and promotions since the start or the last `clearEvents`, oldest first. */
-  abstract get events(): TestEvent[];
+  get events(): TestEvent[] {
+    return this.network.events;
+  }
 
-  abstract clearEvents(): void;
+  clearEvents(): void {
+    this.network.events.length = 0;
+  }
 
   /**
    * Resolves when all running nodes serve clients and all running replicas are in sync, for instance after a failover.
@@ -48,7 +56,9 @@ export abstract class TestGroup implements AsyncDisposable {
   }
 
   /** Interrupts the network between two nodes. */
-  abstract disconnect(node: TestNode, other: TestNode): void;
+  disconnect(node: TestNode, other: TestNode): void {
+    this.network.disconnect(node, other);
+  }
 
   /** Ends all faults, restarts killed nodes with their data, and waits until all are ready. */
   async heal(): Promise<void> {
@@ -73,7 +83,7 @@ export abstract class TestGroup implements AsyncDisposable {
 
   /** @internal */
   async endFaults(): Promise<void> {
-    this.reconnect();
+    this.network.reconnect();
     for (const node of this.nodes) {
       if (node.isRunning) node.heal();
       else await node.restart();
@@ -99,7 +109,4 @@ export abstract class TestGroup implements AsyncDisposable {
   letTimePass(): Promise<void> {
     return delay(systemClock, lookEveryMs);
   }
-
-  /** @internal Ends all interruptions of the network. */
-  abstract reconnect(): void;
 }

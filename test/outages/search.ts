@@ -241,7 +241,7 @@ class Operator {
         for (const node of named) for (const key of await scene.keysOn(node)) this.#saved.add(key);
         return true;
       case 'connect':
-        scene.cluster.reconnect();
+        scene.cluster.network.reconnect();
         this.#knowsOfCut = true;
         return true;
       case 'wait':

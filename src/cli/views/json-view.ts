@@ -4,23 +4,27 @@ import { describeImpact } from '../../cluster/impact.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
-import type { Session } from '../session.ts';
+import { type Session, writeJson } from '../session.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';
-import type { Output } from './output.ts';
-import type { View } from './view.ts';
+import type { Output, View } from './output.ts';
+
+type ListName = 'replies' | 'files' | 'restarted' | 'notes' | 'differing';
 
 export class JsonView implements View {
   readonly reports: { preflight?: Preflight; account?: Account } = {};
   readonly #session: Session;
-  readonly #document: Record<string, unknown> = {};
-  readonly #replies: unknown[] = [];
-  readonly #notes: unknown[] = [];
-  readonly #differing: unknown[] = [];
-  readonly #restarted: unknown[] = [];
-  #movesSlots = false;
   readonly #output: Output;
-  readonly #files: unknown[] = [];
+  readonly #document = {};
+  /** Those that are not empty end the document. */
+  readonly #lists: Record<ListName, unknown[]> = {
+    replies: [],
+    files: [],
+    restarted: [],
+    notes: [],
+    differing: [],
+  };
+  #movesSlots = false;
 
   constructor(session: Session, output: Output) {
     this.#output = output;
@@ -28,134 +32,93 @@ export class JsonView implements View {
   }
 
   show(event: TribEvent): void {
-    switch (event.type) {
-      case 'surveyed':
-        Object.assign(this.#document, clusterData(event.topology));
-        break;
-      case 'checked':
-        this.#document['impact'] = describeImpact(event.topology, event.findings);
-        Object.assign(this.#document, clusterData(event.topology));
-        this.#document['findings'] = event.findings;
-        break;
-      case 'group-surveyed':
-        Object.assign(this.#document, groupData(event.group));
-        break;
-      case 'group-checked':
-        Object.assign(this.#document, groupData(event.group));
-        this.#document['findings'] = event.findings;
-        break;
-      case 'planned':
-        this.#document['plan'] = event.plan;
-        this.#movesSlots = event.plan.steps.some(({ kind }) => kind === 'move-slots');
-        break;
-      case 'preflight':
-        this.reports.preflight = { results: event.results, memory: event.memory };
-        break;
-      case 'accounted':
-        this.reports.account = addAccounts(this.reports.account, event);
-        break;
-      case 'plan-saved':
-        this.#document['planFile'] = event.file;
-        break;
-      case 'compared':
-        this.#document['differences'] = event.differences;
-        this.#document['notes'] = event.notes;
-        break;
-      case 'interrupted':
-        this.#document['left'] = event.left;
-        this.#document['goOn'] = event.goOn;
-        break;
-      case 'backup-made':
-        this.#document['dir'] = event.dir;
-        this.#document['backup'] = event.manifest;
-        break;
-      case 'file-verified': {
-        const { type: _, ...file } = event;
-        this.#files.push(file);
-        break;
-      }
-      case 'source-counted':
-        this.#document['source'] = {
-          ...event.source,
-          keys: event.keys,
-          databases: event.databases,
-          others: event.others,
-        };
-        break;
-      case 'keys-settled': {
-        const { type: _, ...keys } = event;
-        this.#document['keys'] = keys;
-        break;
-      }
-      case 'node-restarted':
-        this.#restarted.push({ id: event.id, ...event.node, server: event.server, keys: event.keys });
-        break;
-      case 'synced':
-      case 'verified': {
-        const { type: _, ...result } = event;
-        Object.assign(this.#document, result);
-        break;
-      }
-      case 'usage-seen': {
-        const { type: _, ...usage } = event;
-        this.#document['usage'] = usage;
-        break;
-      }
-      case 'source-released':
-        this.#document['released'] = event.nodes;
-        break;
-      case 'note':
-        this.#notes.push({ severity: event.severity, message: event.message });
-        break;
-      case 'slots-moving':
-        this.#document['moving'] = event.moves;
-        break;
-      case 'slots-examined':
-        this.#document['slots'] = event.slots;
-        break;
-      case 'keys-differ':
-        this.#differing.push({
-          slot: event.slot,
-          database: event.database,
-          keys: event.keys,
-          nodes: event.nodes.map(formatAddress),
-        });
-        break;
-      case 'replied':
-        this.#replies.push({
-          host: event.node.host,
-          port: event.node.port,
-          ok: event.ok,
-          reply: event.reply,
-        });
-        break;
-      case 'finished':
-        this.#end(event);
-        break;
-    }
+    Object.assign(this.#document, fieldsOf(event));
+    const [list, item] = itemOf(event) ?? [];
+    if (list !== undefined) this.#lists[list].push(item);
+    if (event.type === 'planned')
+      this.#movesSlots = event.plan.steps.some(({ kind }) => kind === 'move-slots');
+    if (event.type === 'preflight') this.reports.preflight = { results: event.results, memory: event.memory };
+    if (event.type === 'accounted') this.reports.account = addAccounts(this.reports.account, event);
+    if (event.type === 'finished') this.#end(event);
   }
 
   pause(): void {}
 
   #end({ ok, operation, outcome, unchanged, slots, keys, tookMs }: Finished): void {
-    if (this.#replies.length > 0) this.#document['replies'] = this.#replies;
-    if (this.#files.length > 0) this.#document['files'] = this.#files;
-    if (this.#restarted.length > 0) this.#document['restarted'] = this.#restarted;
-    if (this.#notes.length > 0) this.#document['notes'] = this.#notes;
-    if (this.#differing.length > 0) this.#document['differing'] = this.#differing;
     const moved = this.#movesSlots || this.#output.countsMoves ? { slots, keys } : {};
-    const document = {
-      ok,
-      operation,
-      outcome,
-      unchanged,
-      ...moved,
-      tookMs,
-      ...this.#document,
-      ...this.reports,
-    };
-    this.#session.write(`${JSON.stringify(document, undefined, 2)}\n`);
+    const lists = Object.fromEntries(Object.entries(this.#lists).filter(([, items]) => items.length > 0));
+    const head = { ok, operation, outcome, unchanged, ...moved, tookMs };
+    writeJson(this.#session, { ...head, ...this.#document, ...lists, ...this.reports });
   }
+}
+
+/** The fields that an event sets in the document. */
+function fieldsOf(event: TribEvent): object {
+  switch (event.type) {
+    case 'surveyed':
+      return clusterData(event.topology);
+    case 'checked': {
+      const { topology, findings } = event;
+      return { impact: describeImpact(topology, findings), ...clusterData(topology), findings };
+    }
+    case 'group-surveyed':
+      return groupData(event.group);
+    case 'group-checked':
+      return { ...groupData(event.group), findings: event.findings };
+    case 'planned':
+      return { plan: event.plan };
+    case 'plan-saved':
+      return { planFile: event.file };
+    case 'compared':
+      return { differences: event.differences, notes: event.notes };
+    case 'interrupted':
+      return { left: event.left, goOn: event.goOn };
+    case 'backup-made':
+      return { dir: event.dir, backup: event.manifest };
+    case 'source-counted':
+      return {
+        source: { ...event.source, keys: event.keys, databases: event.databases, others: event.others },
+      };
+    case 'keys-settled':
+      return { keys: withoutType(event) };
+    case 'synced':
+    case 'verified':
+      return withoutType(event);
+    case 'usage-seen':
+      return { usage: withoutType(event) };
+    case 'source-released':
+      return { released: event.nodes };
+    case 'slots-moving':
+      return { moving: event.moves };
+    case 'slots-examined':
+      return { slots: event.slots };
+    default:
+      return {};
+  }
+}
+
+/** What an event adds to a list of the document. */
+function itemOf(event: TribEvent): [ListName, object] | undefined {
+  switch (event.type) {
+    case 'replied':
+      return ['replies', { host: event.node.host, port: event.node.port, ok: event.ok, reply: event.reply }];
+    case 'file-verified':
+      return ['files', withoutType(event)];
+    case 'node-restarted':
+      return ['restarted', { id: event.id, ...event.node, server: event.server, keys: event.keys }];
+    case 'note':
+      return ['notes', { severity: event.severity, message: event.message }];
+    case 'keys-differ': {
+      const { slot, database, keys, nodes } = event;
+      return ['differing', { slot, database, keys, nodes: nodes.map(formatAddress) }];
+    }
+    default:
+      return undefined;
+  }
+}
+
+function withoutType({ type: _, ...fields }: TribEvent): object {
+  return fields;
 }
 
 /** A repair has an account for each round. */

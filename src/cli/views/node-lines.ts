@@ -6,7 +6,6 @@ import { keysOf, totalKeys } from '../../cluster/copies.ts';
 import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRange, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import type { Paint } from '../style.ts';
 
 /** "[0-5460],[5462]" */
 export function bracketed(slots: readonly SlotRange[]): string {
@@ -26,7 +25,7 @@ export function nodeLines(node: ClusterNode, topology: Topology, indent = ''): s
 }
 
 /** Keys, slots and replicas of each master, and the total. */
-export function clusterInfoLines(topology: Topology, paint: Paint): string[] {
+export function clusterInfoLines(topology: Topology): string[] {
   const masters = inOrder(topology).filter(({ role, view }) => role === 'master' && view !== undefined);
   const keys = totalKeys(topology);
   return [
@@ -34,7 +33,7 @@ export function clusterInfoLines(topology: Topology, paint: Paint): string[] {
       const replicas = replicasOf(topology, node.id).length;
       return `${nameOfNode(node)} (${node.id.slice(0, 8)}...) -> ${keysOf(node)} keys | ${node.slotCount} slots | ${replicas} slaves.`;
     }),
-    paint('green', `[OK] ${keys} keys in ${masters.length} masters.`),
+    `[OK] ${keys} keys in ${masters.length} masters.`,
     `${(keys / SLOT_COUNT).toFixed(2)} keys per slot on average.`,
   ];
 }

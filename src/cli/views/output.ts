@@ -1,4 +1,4 @@
-/** Defines what an operation tells the views about its output. Every field has a default. */
+/** Defines views, and what an operation tells them about its output. Every field of that has a default. */
 
 import type { Finding } from '../../cluster/finding.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -6,6 +6,14 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import type { Column } from './terminal/columns.ts';
+
+export interface View {
+  /** Fields of the JSON document that are printed after a failure too. */
+  readonly reports?: object | undefined;
+  show(event: TribEvent): void;
+  /** Completes the current line, before a question and after the last event or an error. */
+  pause(): void;
+}
 
 export interface Output<P extends Plan = Plan> {
   readonly pipe?: PipeOutput;
@@ -32,15 +40,33 @@ export interface StopTexts {
   readonly repeat?: { readonly whatIsLeft: string; how(plan: Plan): string };
 }
 
+export type EventOf<Type extends TribEvent['type']> = Extract<TribEvent, { type: Type }>;
+
+/** The lines for events, by their type. Undefined: the default lines. */
+export type EventLines = {
+  readonly [Type in TribEvent['type']]?: (event: EventOf<Type>, session: Session) => string[] | undefined;
+};
+
+export function linesFor(
+  event: TribEvent,
+  on: EventLines | undefined,
+  session: Session,
+): string[] | undefined {
+  // The compiler cannot tell that the event fits the function of its own type.
+  return on?.[event.type]?.(event as never, session);
+}
+
+/** Lines for pipes have no colours. */
 export interface PipeOutput {
-  planned?(plan: Plan, topology: Topology, session: Session): string[];
-  /** `first`: no step of this kind has started before. */
-  stepStarted?(step: Step, first: boolean, session: Session): string[];
-  finished?(event: Finished, session: Session, seen: Seen): string[];
-  replied?(event: TribEvent & { type: 'replied' }, session: Session): string[];
+  planned?(plan: Plan, topology: Topology): string[];
+  /** `first`: no step of this kind has started before. Undefined: the default line. */
+  stepStarted?(step: Step, first: boolean): string[] | undefined;
+  finished?(event: Finished, seen: Seen, session: Session): string[];
+  /** The last line of a success, after "[OK]". */
+  readonly success?: string;
   /** Creates a formatter that returns the text to append to the current line after an event. */
   progress?(): (event: TribEvent) => string;
-  event?(event: TribEvent, session: Session): string[];
+  readonly on?: EventLines;
   /** The check before the operation lists no nodes. */
   readonly checksQuietly?: boolean;
 }
@@ -55,13 +81,12 @@ interface TerminalOutput<P extends Plan> {
   preview?(plan: P, topology: Topology): Preview;
   /** The last line, up to the duration: "Created the cluster in". */
   ending?(event: Finished, steps: readonly Step[], settled?: Settled): string | undefined;
-  /** Returns undefined for the default lines. */
-  event?(event: TribEvent, session: Session): string[] | undefined;
+  readonly on?: EventLines;
   /** Ends with the problems that the last check found. */
   readonly showsRemaining?: boolean;
 }
 
-export type Settled = TribEvent & { type: 'keys-settled' };
+export type Settled = EventOf<'keys-settled'>;
 
 /** A plan as a terminal shows it before asking for confirmation. */
 export interface Preview {

@@ -3,28 +3,23 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
+import { describeStep } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
+import { labelled } from './marks.ts';
 import { clusterInfoLines } from './node-lines.ts';
 import type { Output, PipeOutput } from './output.ts';
-import { startLines, stepLines } from './plan-lines.ts';
-import type { View } from './view.ts';
+import { linesFor, type View } from './output.ts';
+import { stepLines } from './plan-lines.ts';
+import { capital } from './terminal/text.ts';
 
 /** redis-cli prints a dot for each key; limit them. */
 const maxDots = 100;
 
-const defaults: Required<Omit<PipeOutput, 'progress' | 'checksQuietly'>> = {
-  planned: stepLines,
-  stepStarted: (step, _, session) => startLines(step, session),
-  finished: () => [],
-  // Like `redis-cli --raw`: one line for each array element.
-  replied: ({ node, reply }) => [`${formatAddress(node)}: ${rawText(reply)}`],
-  event: () => [],
-};
-
+/** Like `redis-cli --raw`: one line for each array element. */
 function rawText(reply: unknown): string {
   return Array.isArray(reply) ? reply.map(rawText).join('\n') : String(reply ?? '');
 }
@@ -34,7 +29,7 @@ export class PipeView implements View {
   /** Kinds of steps that have started before. */
   readonly #started = new Set<Step['kind']>();
   readonly #output: Output;
-  readonly #lines: typeof defaults & PipeOutput;
+  readonly #lines: PipeOutput;
   readonly #progress: ((event: TribEvent) => string) | undefined;
   readonly #replies = { ok: 0, failed: 0 };
   #lineIsOpen = false;
@@ -48,23 +43,23 @@ export class PipeView implements View {
   constructor(session: Session, output: Output) {
     this.#session = session;
     this.#output = output;
-    this.#lines = { ...defaults, ...output.pipe };
+    this.#lines = output.pipe ?? {};
     this.#progress = this.#lines.progress?.();
   }
 
   show(event: TribEvent): void {
     this.#append(this.#progress?.(event) ?? '');
+    const own = linesFor(event, this.#lines.on, this.#session);
     switch (event.type) {
       case 'checked':
         this.#checked(event);
         break;
       case 'group-checked':
-        if (this.#output.findings !== 'hidden')
-          this.#print(...groupCheckLines(event.group, event.findings, this.#session.paint));
+        if (this.#output.findings !== 'hidden') this.#print(...groupCheckLines(event.group, event.findings));
         break;
       case 'planned':
         this.#plan = event.plan;
-        this.#print(...this.#lines.planned(event.plan, event.topology, this.#session));
+        this.#print(...(this.#lines.planned?.(event.plan, event.topology) ?? stepLines(event.plan)));
         break;
       case 'plan-saved':
         this.#print(`The plan is saved: ${event.file}`);
@@ -92,24 +87,23 @@ export class PipeView implements View {
         break;
       case 'replied':
         this.#replies[event.ok ? 'ok' : 'failed']++;
-        this.#print(...this.#lines.replied(event, this.#session));
+        this.#print(...(own ?? [`${formatAddress(event.node)}: ${rawText(event.reply)}`]));
         break;
       case 'note':
-        this.#print(noteLine(event, this.#session));
+        this.#print(labelled(event.severity, event.message));
         break;
       case 'keys-settled':
-        this.#success = this.#lines.event(event, this.#session);
+        this.#success = own ?? [];
         break;
       case 'slots-moving':
         // A move in progress needs no remedy.
         this.#findings = this.#findings.filter(({ kind }) => kind !== 'open-slots');
-        this.#print(...this.#lines.event(event, this.#session));
         break;
       case 'finished':
         this.#finished(event);
         break;
       default:
-        this.#print(...this.#lines.event(event, this.#session));
+        this.#print(...(own ?? []));
     }
   }
 
@@ -132,22 +126,19 @@ export class PipeView implements View {
   }
 
   #checked({ topology, findings }: TribEvent & { type: 'checked' }): void {
-    const { paint } = this.#session;
     if (this.#output.findings === 'hidden') return;
     if (this.#output.findings === 'result') {
       const impact = describeImpact(topology, findings);
-      this.#print(
-        ...(impact === undefined ? [] : [paint('red', impact)]),
-        ...clusterInfoLines(topology, paint),
-      );
+      if (impact !== undefined) this.#print(impact);
+      this.#print(...clusterInfoLines(topology));
     }
     this.#findings = findings;
-    this.#print(...checkLines(topology, findings, paint, !this.#lines.checksQuietly));
+    this.#print(...checkLines(topology, findings, !this.#lines.checksQuietly));
   }
 
   /** Prints repeated reasons only once. */
   #retrying(line: string): void {
-    if (line !== this.#lastRetry) this.#print(this.#session.paint('yellow', line));
+    if (line !== this.#lastRetry) this.#print(line);
     this.#lastRetry = line;
   }
 
@@ -155,20 +146,22 @@ export class PipeView implements View {
     this.#waitsForJoin = joins(step);
     const first = !this.#started.has(step.kind);
     this.#started.add(step.kind);
-    this.#print(...this.#lines.stepStarted(step, first, this.#session));
+    this.#print(...(this.#lines.stepStarted?.(step, first) ?? [`>>> ${capital(describeStep(step))}`]));
   }
 
   #finished(event: Finished): void {
-    const { outcome } = event;
+    const { outcome, ok, unchanged } = event;
+    const { planned, finished, success } = this.#lines;
     this.pause();
-    if (event.ok) this.#print(...this.#success);
+    if (ok) this.#print(...this.#success);
     this.#print(
-      ...this.#lines.finished(event, this.#session, { replies: this.#replies, findings: this.#findings }),
+      ...(finished?.(event, { replies: this.#replies, findings: this.#findings }, this.#session) ?? []),
     );
+    if (outcome === 'done' && ok && !unchanged && success !== undefined)
+      this.#print(labelled('done', success));
     if (outcome === 'declined') this.#print('Nothing was changed.');
     if (outcome === 'planned') {
-      if (this.#plan !== undefined && this.#lines.planned !== defaults.planned)
-        this.#print(...stepLines(this.#plan));
+      if (this.#plan !== undefined && planned !== undefined) this.#print(...stepLines(this.#plan));
       this.#print('Nothing was changed: this was a dry run.');
     }
   }
@@ -177,10 +170,4 @@ export class PipeView implements View {
 /** Steps during which redis-cli prints dots. */
 function joins({ kind }: Step): boolean {
   return kind === 'wait-joined' || kind === 'join';
-}
-
-function noteLine({ severity, message }: TribEvent & { type: 'note' }, { paint }: Session): string {
-  return severity === 'warning'
-    ? paint('yellow', `[WARNING] ${message}`)
-    : paint('cyan', `[NOTE] ${message}`);
 }

@@ -1,27 +1,27 @@
 /** Words the preflight and the account of a plan, alike for pipes and terminals. */
+
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
 import type { TribEvent } from '../../runtime/events.ts';
-
-type Note = Extract<TribEvent, { type: 'note' }>;
+import { note, warning } from '../../runtime/events.ts';
 
 /** Only a dry run also shows the rules that passed, and the memory of nodes without a limit. Refusals are errors. */
-export function preflightNotes({ results, memory }: Preflight, isDry: boolean): Note[] {
+export function preflightNotes({ results, memory }: Preflight, isDry: boolean): TribEvent[] {
   const passed = results.filter(({ outcome }) => outcome === 'passed').map(({ rule }) => rule);
   return [
     ...memory
       .filter(({ limitBytes }) => isDry || limitBytes !== null)
       .map(memoryText)
       .sort()
-      .map((text) => note(text)),
+      .map(note),
     ...(isDry && passed.length > 0 ? [note(`Preflight checks passed: ${passed.join(', ')}.`)] : []),
     ...objectionNotes(results.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')),
   ];
 }
 
 /** A missing permission makes the same fact unknown on every node, so each is shown for one node only. */
-function objectionNotes(results: Preflight['results']): Note[] {
+function objectionNotes(results: Preflight['results']): TribEvent[] {
   const factOf = (message: string): string => message.replaceAll(/\S+:\d+/g, '');
   return results.flatMap((result) => {
     const { outcome, message, remedy = '' } = result;
@@ -29,7 +29,7 @@ function objectionNotes(results: Preflight['results']): Note[] {
       outcome === 'unknown' ? results.filter((other) => factOf(other.message) === factOf(message)) : [result];
     if (first !== result) return [];
     const more = others.length === 0 ? '' : ` The same holds for ${counted(others.length, 'more node')}.`;
-    return [note(`${message}${more} ${remedy}`.trim(), outcome === 'note' ? 'note' : 'warning')];
+    return (outcome === 'note' ? note : warning)(`${message}${more} ${remedy}`.trim());
   });
 }
 
@@ -40,7 +40,7 @@ function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstim
 }
 
 /** Nothing if no key was involved. */
-export function accountNotes({ sent, found, evicted, leftOnSource, onSource }: Account): Note[] {
+export function accountNotes({ sent, found, evicted, leftOnSource, onSource }: Account): TribEvent[] {
   if (sent + evicted + (leftOnSource ?? onSource ?? 0) === 0) return [];
   const parts = [
     `${sent} sent`,
@@ -49,9 +49,5 @@ export function accountNotes({ sent, found, evicted, leftOnSource, onSource }: A
     `${evicted} evicted`,
     ...(leftOnSource === null ? [] : [`${leftOnSource} left on the source`]),
   ];
-  return [note(`Keys: ${parts.join(', ')}.`, evicted > 0 ? 'warning' : 'note')];
-}
-
-function note(message: string, severity: Note['severity'] = 'note'): Note {
-  return { type: 'note', severity, message };
+  return [(evicted > 0 ? warning : note)(`Keys: ${parts.join(', ')}.`)];
 }

@@ -66,8 +66,7 @@ export function slotMapLines(topology: Topology, paint: Paint): string[] {
     const colour = signs.colourOf.get(cell);
     return colour === undefined ? cell : paint(colour, cell);
   };
-  const cells = slotCells(topology, signs, mapCells);
-  const lines = mapRows(cells, (cell) => painted(cell));
+  const lines = mapRows(slotCells(topology, signs, mapCells), painted);
   return [...lines, '', ...legend(topology, masters, signs, painted)];
 }
 

@@ -1,8 +1,4 @@
-/**
- * Renders tables: aligned on a terminal, and in plain columns without empty cells for pipes, so that awk can parse
- * them.
- */
-import type { Session } from '../session.ts';
+/** Renders tables for pipes: plain columns without empty cells, so that awk can parse them. */
 
 export interface Table {
   readonly head: readonly string[];
@@ -10,21 +6,14 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** Returns the table with a final line break. */
-export async function renderTable({ head, rows }: Table, session: Session): Promise<string> {
-  if (!session.isTerminal) return plainColumns([head, ...rows]);
-  const { columns } = await import('./terminal/columns.ts');
-  const shown = head.map((name, index) => ({ head: name, cells: rows.map((row) => row[index] ?? '') }));
-  return `${columns(shown, session, 0).join('\n')}\n`;
-}
-
-function plainColumns(rows: readonly (readonly string[])[]): string {
-  const widths: number[] = [];
-  for (const row of rows) {
-    for (const [index, cell] of row.entries()) widths[index] = Math.max(widths[index] ?? 0, cell.length);
-  }
-  const lines = rows.map((row) =>
-    row.map((cell, index) => (cell === '' ? '-' : cell).padEnd(widths[index] ?? 0)).join('  '),
+export function tableLines({ head, rows }: Table): string[] {
+  const widths = head.map((name, index) =>
+    rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), name.length),
   );
-  return `${lines.map((line) => line.trimEnd()).join('\n')}\n`;
+  return [head, ...rows].map((row) =>
+    row
+      .map((cell, index) => (cell || '-').padEnd(widths[index] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
 }

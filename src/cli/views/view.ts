@@ -1,16 +1,7 @@
 /** Views show the events of an operation. They never change its course. */
 
-import type { TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
-import type { Output } from './output.ts';
-
-export interface View {
-  /** Fields of the JSON document that are printed after a failure too. */
-  readonly reports?: object | undefined;
-  show(event: TribEvent): void;
-  /** Completes the current line, before a question and after the last event or an error. */
-  pause(): void;
-}
+import type { Output, View } from './output.ts';
 
 /** Creates the view for the session. It shows findings with the severities of the session's dialect. */
 export async function viewFor(session: Session, output: Output): Promise<View> {
@@ -18,9 +9,7 @@ export async function viewFor(session: Session, output: Output): Promise<View> {
   const judge = session.dialect?.judge;
   if (judge === undefined) return view;
   return {
-    get reports() {
-      return view.reports;
-    },
+    reports: view.reports,
     show: (event) =>
       view.show(
         event.type === 'checked' ? { ...event, findings: judge(event.findings, event.topology) } : event,

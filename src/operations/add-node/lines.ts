@@ -1,7 +1,6 @@
 /** Output of `trib add-node`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandAddNode. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { closing, startLines } from '../../cli/views/plan-lines.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { nameOfRef } from '../../plan/steps/step-kind.ts';
 
@@ -12,28 +11,24 @@ export const output: Output = {
       const chosen = plan.operation === 'add-node' && plan.masterChosen && follows !== undefined;
       return chosen ? [`Automatically selected master ${nameOfRef(follows.master)}`] : [];
     },
-    stepStarted(step, _, session) {
-      const { paint } = session;
+    stepStarted(step) {
       switch (step.kind) {
         case 'copy-functions':
-          return [paint('bold', '>>> Getting functions from cluster')];
+          return ['>>> Getting functions from cluster'];
         case 'join':
           return [
-            paint(
-              'bold',
-              `>>> Send CLUSTER MEET to node ${nameOfRef(step.node)} to make it join the cluster.`,
-            ),
+            `>>> Send CLUSTER MEET to node ${nameOfRef(step.node)} to make it join the cluster.`,
             'Waiting for the cluster to join',
           ];
         case 'replicate':
-          return [paint('bold', `>>> Configure node as replica of ${nameOfRef(step.master)}.`)];
+          return [`>>> Configure node as replica of ${nameOfRef(step.master)}.`];
         case 'wait-agreement':
           return [];
         default:
-          return startLines(step, session);
+          return undefined;
       }
     },
-    finished: closing('New node added correctly.'),
+    success: 'New node added correctly.',
   },
   terminal: {
     preview({ steps }) {

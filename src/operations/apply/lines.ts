@@ -40,7 +40,7 @@ export async function outputOf(whole: Plan): Promise<Output> {
     return { heading: `Finish the plan: ${left} of ${counted(all, 'slot')} left to move`, steps: 'always' };
   };
   return {
-    terminal: { ...terminal, ...(ofWhole && { preview }), event: () => undefined, showsRemaining: true },
+    terminal: { ...terminal, ...(ofWhole && { preview }), on: {}, showsRemaining: true },
     countsMoves,
     stop,
   };

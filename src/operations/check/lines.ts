@@ -3,48 +3,40 @@
  * owners, also redis-cli's lines about those. Source: redis-cli.c clusterManagerCheckCluster.
  */
 
-import type { Session } from '../../cli/session.ts';
 import { remedyLines } from '../../cli/views/check-lines.ts';
-import type { Output } from '../../cli/views/output.ts';
+import type { EventOf, Output } from '../../cli/views/output.ts';
 import { ownersIn, type SlotReport } from '../../cluster/slot-report.ts';
+import { groupBy } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 
 const maxLines = 50;
 
 export const output: Output = {
   findings: 'result',
   pipe: {
-    event: (event, session) => (event.type === 'slots-examined' ? slotReportLines(event, session) : []),
-    finished: (_, session, { findings }) => remedyLines(findings, session),
+    on: { 'slots-examined': slotReportLines },
+    finished: (_, { findings }, session) => remedyLines(findings, session),
   },
 };
 
-export function slotReportLines(
-  { slots, searched }: TribEvent & { type: 'slots-examined' },
-  { paint }: Session,
-): string[] {
+export function slotReportLines({ slots, searched }: EventOf<'slots-examined'>): string[] {
   const groups = groupsOf(slots);
   const shown = groups.slice(0, maxLines).map(reportLine);
   const more = groups.slice(maxLines).reduce((sum, group) => sum + group.length, 0);
   if (more > 0) shown.push(`and ${more} more slots`);
-  const lines = shown.map((line) => paint('yellow', `[WARNING] ${line}`));
-  return searched ? [...lines, ...ownerLines(slots, paint)] : lines;
+  const lines = shown.map((line) => `[WARNING] ${line}`);
+  return searched ? [...lines, ...ownerLines(slots)] : lines;
 }
 
 type Group = readonly [SlotReport, ...SlotReport[]];
 
 /** Groups slots that have the same owners and open ends, whatever their number of keys. */
 function groupsOf(slots: readonly SlotReport[]): Group[] {
-  const groups = new Map<string, [SlotReport, ...SlotReport[]]>();
-  for (const report of slots) {
-    const key = report.masters.map(({ id, owns, state, otherId }) => `${id} ${owns} ${state} ${otherId}`);
-    const group = groups.get(key.join());
-    if (group === undefined) groups.set(key.join(), [report]);
-    else group.push(report);
-  }
-  return [...groups.values()];
+  const stateOf = ({ masters }: SlotReport): string =>
+    masters.map(({ id, owns, state, otherId }) => `${id} ${owns} ${state} ${otherId}`).join();
+  return [...groupBy(slots, stateOf).values()];
 }
 
 function reportLine(group: Group): string {
@@ -57,7 +49,7 @@ function reportLine(group: Group): string {
     const words = [
       ...(owns ? [`owns ${them}`] : []),
       ...(state === null ? [] : [`${state} ${state === 'migrating' ? 'to' : 'from'} ${name}`]),
-      `${keys} ${keys === 1 ? 'key' : 'keys'}`,
+      counted(keys, 'key'),
     ];
     return `${formatAddress(node)} ${words.join(', ')}`;
   });
@@ -66,14 +58,14 @@ function reportLine(group: Group): string {
   return `${group.length === 1 ? 'Slot' : 'Slots'} ${ranges}: ${[...owned, ...parts].join('; ')}.`;
 }
 
-function ownerLines(slots: readonly SlotReport[], paint: Session['paint']): string[] {
+function ownerLines(slots: readonly SlotReport[]): string[] {
   const several = slots.filter((report) => ownersIn(report).length > 1);
   return [
-    paint('bold', '>>> Check for multiple slot owners...'),
+    '>>> Check for multiple slot owners...',
     ...several.flatMap((report) => [
-      paint('yellow', `[WARNING] Slot ${report.slot} has ${ownersIn(report).length} owners:`),
+      `[WARNING] Slot ${report.slot} has ${ownersIn(report).length} owners:`,
       ...ownersIn(report).map(({ node }) => `    ${formatAddress(node)}`),
     ]),
-    ...(several.length === 0 ? [paint('green', '[OK] No multiple owners found.')] : []),
+    ...(several.length === 0 ? ['[OK] No multiple owners found.'] : []),
   ];
 }

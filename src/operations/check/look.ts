@@ -7,30 +7,33 @@ import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
+import type { Group } from '../../sentinel/group.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { look } from './run.ts';
 
-export interface Report {
-  text(topology: Topology, session: Session): string | Promise<string>;
+interface Shown<Subject> {
+  text(subject: Subject, session: Session): string | Promise<string>;
   /** For --json. */
-  data(topology: Topology): unknown;
+  data(subject: Subject): unknown;
+}
+
+export interface Report extends Shown<Topology> {
   /** Only for commands that accept a Sentinel. */
-  groupText?(event: TribEvent & { type: 'group-surveyed' }, session: Session): Promise<string>;
+  readonly group?: Shown<Group>;
 }
 
 export async function showReport(report: Report, seeds: readonly Address[], session: Session): Promise<void> {
   for await (const event of look({ seeds, ...session.connection })) {
-    if (event.type === 'group-surveyed' && report.groupText !== undefined) {
-      session.write(await report.groupText(event, session));
-      continue;
-    }
-    if (event.type === 'group-surveyed') throw new IsSentinel(event.group.seed);
-    if (event.type !== 'surveyed') throw new TribError('failed', 'The cluster could not be queried.');
-    const topology = { ...event.topology, nodes: inOrder(event.topology) };
-    if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
-    else if (session.mode === 'json') writeJson(session, report.data(topology));
-    else session.write(await report.text(topology, session));
+    const show = async <Subject>({ text, data }: Shown<Subject>, subject: Subject): Promise<void> => {
+      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      else if (session.mode === 'json') writeJson(session, data(subject));
+      else session.write(await text(subject, session));
+    };
+    if (event.type === 'surveyed') await show(report, { ...event.topology, nodes: inOrder(event.topology) });
+    else if (event.type !== 'group-surveyed')
+      throw new TribError('failed', 'The cluster could not be queried.');
+    else if (report.group === undefined) throw new IsSentinel(event.group.seed);
+    else await show(report.group, event.group);
   }
 }
 

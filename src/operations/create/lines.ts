@@ -1,10 +1,10 @@
 /** Output of `trib create`; pipes get redis-cli's lines. */
 
-import type { Session } from '../../cli/session.ts';
 import { bracketed } from '../../cli/views/node-lines.ts';
 import type { Output, Preview } from '../../cli/views/output.ts';
-import { counted, shortRanges } from '../../cli/views/terminal/text.ts';
+import { shortRanges } from '../../cli/views/terminal/text.ts';
 import { countSlots, type Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import {
   type AssignSlots,
   type CreatePlan,
@@ -23,17 +23,17 @@ export const output: Output<CreatePlan> = {
   pipe: {
     planned,
     stepStarted,
-    finished: (_event, _session, { findings }) =>
+    finished: (_, { findings }) =>
       findings.some(({ kind }) => kind === 'not-serving') ? [notServingYet] : [],
   },
   terminal: { preview, ending: () => 'Created the cluster in', showsRemaining: true },
 };
 
-function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
+function planned(plan: Plan, topology: Topology): string[] {
   const assigned = stepsOf(plan.steps, 'assign-slots');
   const replicas = stepsOf(plan.steps, 'replicate');
   const lines = [
-    paint('bold', `>>> Performing hash slots allocation on ${topology.nodes.length} nodes...`),
+    `>>> Performing hash slots allocation on ${topology.nodes.length} nodes...`,
     ...assigned.map(
       ({ slots: [range] }, index) => `Master[${index}] -> Slots ${range?.first} - ${range?.last}`,
     ),
@@ -47,10 +47,7 @@ function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
       plan.antiAffinity === 'replica-with-master'
         ? 'are in the same host as their master'
         : 'of the same master are in the same host';
-    lines.push(
-      paint('bold', '>>> Trying to optimize slaves allocation for anti-affinity'),
-      paint('yellow', `[WARNING] Some slaves ${who}`),
-    );
+    lines.push('>>> Trying to optimize slaves allocation for anti-affinity', `[WARNING] Some slaves ${who}`);
   }
   for (const node of topology.nodes) lines.push(...plannedNodeLines(node.id, assigned, replicas));
   return lines;
@@ -74,16 +71,13 @@ function plannedNodeLines(
   return [`S: ${id} ${formatAddress(replica.node.address)}`, `   replicates ${replica.master.id}`];
 }
 
-export function stepStarted({ kind }: Step, first: boolean, { paint }: Session): string[] {
+export function stepStarted({ kind }: Step, first: boolean): string[] {
   if (!first) return [];
   switch (kind) {
     case 'set-config-epoch':
-      return [
-        paint('bold', '>>> Nodes configuration updated'),
-        paint('bold', '>>> Assign a different config epoch to each node'),
-      ];
+      return ['>>> Nodes configuration updated', '>>> Assign a different config epoch to each node'];
     case 'meet':
-      return [paint('bold', '>>> Sending CLUSTER MEET messages to join the cluster')];
+      return ['>>> Sending CLUSTER MEET messages to join the cluster'];
     case 'wait-joined':
       return ['Waiting for the cluster to join'];
     case 'wait-serving':

@@ -1,7 +1,7 @@
 /** Output of `trib del-node`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandDeleteNode. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { closing, movedText, startLines } from '../../cli/views/plan-lines.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { describeStep, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -13,28 +13,27 @@ const otherSteps: readonly Step['kind'][] = ['move-slots', 'replicate'];
 
 export const output: Output = {
   pipe: {
-    planned(plan, { seed }, { paint }) {
+    planned(plan, { seed }) {
       const leaving = stepsOf(plan.steps, 'forget')[0];
       const others = plan.steps.filter(({ kind }) => otherSteps.includes(kind));
       return [
-        paint('bold', `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`),
+        `>>> Removing node ${leaving?.id} from cluster ${formatAddress(seed)}`,
         ...others.map((step) => `    ${describeStep(step)}`),
       ];
     },
-    stepStarted(step, _, session) {
-      const { paint } = session;
+    stepStarted(step) {
       switch (step.kind) {
         case 'replicate':
-          return [paint('bold', `>>> ${nameOfRef(step.node)} as replica of ${nameOfRef(step.master)}`)];
+          return [`>>> ${nameOfRef(step.node)} as replica of ${nameOfRef(step.master)}`];
         case 'forget':
-          return [paint('bold', '>>> Sending CLUSTER FORGET messages to the cluster...')];
+          return ['>>> Sending CLUSTER FORGET messages to the cluster...'];
         case 'reset':
-          return [paint('bold', '>>> Sending CLUSTER RESET SOFT to the deleted node.')];
+          return ['>>> Sending CLUSTER RESET SOFT to the deleted node.'];
         default:
-          return startLines(step, session);
+          return undefined;
       }
     },
-    finished: closing('The node has left the cluster.'),
+    success: 'The node has left the cluster.',
   },
   terminal: {
     preview: ({ steps }, topology) => ({

@@ -1,12 +1,12 @@
 /** Output of `trib drain`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { closing, movedText } from '../../cli/views/plan-lines.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
-  pipe: { finished: closing('The master has no slots left.') },
+  pipe: { success: 'The master has no slots left.' },
   terminal: {
     preview({ steps }) {
       const source = stepsOf(steps, 'move-slots')[0]?.source;

@@ -1,7 +1,6 @@
 /** Output of `trib failover`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { closing } from '../../cli/views/plan-lines.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -13,7 +12,7 @@ export const output: Output = {
       'Cancelling the failover, or finishing it if a replica is being promoted.\nPress Ctrl-C again to exit at once; the replicas may keep a changed replica-priority.',
     stopped: 'Stopped. See the replica-priority of each replica: trib nodes shows it.',
   },
-  pipe: { finished: closing('The replica is now the master.') },
+  pipe: { success: 'The replica is now the master.' },
   terminal: {
     preview({ steps }) {
       const length = promotedBy(steps).length + stepsOf(steps, 'sentinel-failover').length;
@@ -34,7 +33,7 @@ export const output: Output = {
 /** For --away-from, or else for --spread. */
 export function placementOutput(awayFrom: string | undefined): Output {
   const result = awayFrom === undefined ? 'The masters are spread.' : `${awayFrom} serves no slots.`;
-  return { ...output, pipe: { finished: closing(result) } };
+  return { ...output, pipe: { success: result } };
 }
 
 function promotedBy(steps: readonly Step[]): string[] {

@@ -3,7 +3,6 @@
 import { topologyData } from '../../cli/views/data.ts';
 import { clusterInfoLines } from '../../cli/views/node-lines.ts';
 import { totalKeys } from '../../cluster/copies.ts';
-import type { Topology } from '../../cluster/topology.ts';
 import { mastersOf } from '../../cluster/topology.ts';
 import { lines, type Report } from '../check/look.ts';
 
@@ -11,12 +10,10 @@ export const report: Report = {
   async text(topology, session) {
     if (session.isTerminal)
       return lines((await import('../../cli/views/terminal/nodes.ts')).infoLines(topology, session));
-    return lines(clusterInfoLines(topology, session.paint));
+    return lines(clusterInfoLines(topology));
   },
-  data: infoData,
+  data: (topology) => ({
+    keys: totalKeys(topology),
+    masters: topologyData({ ...topology, nodes: mastersOf(topology) }),
+  }),
 };
-
-function infoData(topology: Topology): unknown {
-  const masters = topologyData({ ...topology, nodes: mastersOf(topology) });
-  return { keys: totalKeys(topology), masters };
-}

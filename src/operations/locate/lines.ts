@@ -1,6 +1,6 @@
 /** Output of `trib locate`. */
 import type { Session } from '../../cli/session.ts';
-import { renderTable } from '../../cli/views/table.ts';
+import { type Table, tableLines } from '../../cli/views/table.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import type { KeyLocation } from '../../survey/key-location.ts';
@@ -17,18 +17,22 @@ export async function locationsText(locations: readonly KeyLocation[], session: 
     bytes === null ? '' : size(bytes),
     String(length ?? ''),
   ]);
-  const table = await renderTable(
-    { head: ['key', 'slot', 'master', 'replicas', 'type', 'size', 'length'], rows },
-    session,
-  );
+  const table = { head: ['key', 'slot', 'master', 'replicas', 'type', 'size', 'length'], rows };
+  const lines = session.isTerminal ? await terminalLines(table, session) : tableLines(table);
   const moves = locations.filter(({ movingTo }) => movingTo !== null).map(moveLine);
-  return moves.length === 0 ? table : `${table}\n${moves.join('')}`;
+  return `${[...lines, ...(moves.length === 0 ? [] : ['', ...moves])].join('\n')}\n`;
+}
+
+async function terminalLines({ head, rows }: Table, session: Session): Promise<string[]> {
+  const { columns } = await import('../../cli/views/terminal/columns.ts');
+  const shown = head.map((name, index) => ({ head: name, cells: rows.map((row) => row[index] ?? '') }));
+  return columns(shown, session, 0);
 }
 
 function moveLine({ key, slot, movingTo, foundOn }: KeyLocation): string {
   const where =
     foundOn === null ? 'was not found' : foundOn === movingTo ? 'is already there' : `is still on ${foundOn}`;
-  return `Slot ${slot} is moving to ${movingTo}; ${shown(key)} ${where}.\n`;
+  return `Slot ${slot} is moving to ${movingTo}; ${shown(key)} ${where}.`;
 }
 
 function shown(key: string): string {

@@ -3,13 +3,12 @@
  * move in parallel but are shown one after another.
  */
 
-import type { Session } from '../../cli/session.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import type { Output, Preview } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
-import { counted } from '../../cli/views/terminal/text.ts';
 import { countSlots, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
 import {
   type MoveSlots,
   nameOfRef,
@@ -33,15 +32,13 @@ export const output: Output<RebalancePlan> = {
   terminal: { preview, ending: (event) => `Moved ${movedText(event)} in` },
 };
 
-function planned(plan: Plan, topology: Topology, { paint }: Session): string[] {
+function planned(plan: Plan, topology: Topology): string[] {
   if (plan.operation !== 'rebalance') return [];
-  const notes = [...leftOut(plan, topology), ...offLines(plan)].map((line) =>
-    paint('cyan', `[NOTE] ${line}`),
-  );
-  if (plan.steps.length === 0) return [paint('yellow', nothingToDo(plan)), ...notes];
+  const notes = [...leftOut(plan, topology), ...offLines(plan)].map((line) => `[NOTE] ${line}`);
+  if (plan.steps.length === 0) return [nothingToDo(plan), ...notes];
   const weight = plan.shares.reduce((sum, share) => sum + share.weight, 0);
   return [
-    paint('bold', `>>> Rebalancing across ${plan.shares.length} nodes. Total weight = ${weight.toFixed(2)}`),
+    `>>> Rebalancing across ${plan.shares.length} nodes. Total weight = ${weight.toFixed(2)}`,
     ...(plan.by !== 'slots' ? plan.shares.map((share) => shareLine(share, plan)) : []),
     ...notes,
   ];
@@ -81,10 +78,6 @@ function amount(value: number, by: RebalancePlan['by']): string {
   return value < 10_000 ? `${Math.round(value)} bytes` : `${(value / 1_000_000).toFixed(2)} MB`;
 }
 
-function movesOf({ steps }: Plan): MoveSlots[] {
-  return stepsOf(steps, 'move-slots');
-}
-
 function headLine({ source, target, slots }: MoveSlots): string {
   return `Moving ${countSlots(slots)} slots from ${formatAddress(source.address)} to ${formatAddress(target.address)}`;
 }
@@ -92,7 +85,6 @@ function headLine({ source, target, slots }: MoveSlots): string {
 /** A pair of masters and the number of slots moved between them. */
 interface Pair {
   readonly move: MoveSlots;
-  readonly count: number;
   moved: number;
 }
 
@@ -106,7 +98,7 @@ class RebalanceProgress {
   readonly textOf = (event: TribEvent): string => {
     switch (event.type) {
       case 'planned':
-        this.#pairs = movesOf(event.plan).map((move) => ({ move, count: countSlots(move.slots), moved: 0 }));
+        this.#pairs = stepsOf(event.plan.steps, 'move-slots').map((move) => ({ move, moved: 0 }));
         return '';
       case 'step-started':
         return event.step.kind === 'move-slots' ? this.#begin() : '';
@@ -115,7 +107,7 @@ class RebalanceProgress {
       case 'interrupted':
         return this.#rest(({ moved }) => moved);
       case 'finished':
-        return event.outcome === 'planned' ? this.#rest(({ count }) => count) : '';
+        return event.outcome === 'planned' ? this.#rest(({ move }) => countSlots(move.slots)) : '';
       default:
         return '';
     }
@@ -141,7 +133,7 @@ class RebalanceProgress {
     pair.moved++;
     if (index !== this.#current) return '';
     let text = '#';
-    for (let shown = pair; shown.moved === shown.count; ) {
+    for (let shown = pair; shown.moved === countSlots(shown.move.slots); ) {
       text += '\n';
       this.#current++;
       const next = this.#pairs[this.#current];

@@ -1,12 +1,11 @@
 /** Output of `trib replace-node`. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { closing } from '../../cli/views/plan-lines.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 export const output: Output = {
-  pipe: { finished: closing('The node was replaced.') },
+  pipe: { success: 'The node was replaced.' },
   terminal: {
     preview({ steps }) {
       const old = stepsOf(steps, 'forget')[0]?.name ?? 'a node';

@@ -1,11 +1,10 @@
 /** Output of `trib restart`. */
-import type { Output } from '../../cli/views/output.ts';
-import { closing } from '../../cli/views/plan-lines.ts';
+import { marked } from '../../cli/views/marks.ts';
+import type { EventOf, Output } from '../../cli/views/output.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef, type Step } from '../../plan/plan.ts';
 import { restartedNode } from '../../plan/steps/restart.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output = {
   stop: {
@@ -17,8 +16,8 @@ export const output: Output = {
     resumeWords: ['--exec', 'COMMAND'],
   },
   pipe: {
-    event: (event) => (event.type === 'node-restarted' ? [backLine(event)] : []),
-    finished: closing('All nodes were restarted.'),
+    on: { 'node-restarted': (event) => [backLine(event)] },
+    success: 'All nodes were restarted.',
   },
   terminal: {
     preview({ steps }, topology) {
@@ -31,8 +30,7 @@ export const output: Output = {
         notes: done.length === 0 ? [] : [`Already restarted, and only checked: ${done.join(', ')}.`],
       };
     },
-    event: (event, { paint, signs }) =>
-      event.type === 'node-restarted' ? [`${paint('green', signs.done)} ${backLine(event)}`] : undefined,
+    on: { 'node-restarted': (event, session) => [marked('done', backLine(event), session)] },
     ending: (_, steps) => `Restarted ${nodesIn(steps)} in`,
   },
 };
@@ -41,6 +39,6 @@ function nodesIn(steps: readonly Step[]): string {
   return counted(steps.filter(({ kind }) => kind === 'restart').length, 'node');
 }
 
-function backLine({ node, server, keys }: TribEvent & { type: 'node-restarted' }): string {
+function backLine({ node, server, keys }: EventOf<'node-restarted'>): string {
   return `${formatAddress(node)} is back: ${server}, ${counted(keys, 'key')}`;
 }

@@ -1,39 +1,33 @@
 /** Output of `trib restore`. */
 
 import { basename } from 'node:path';
-import type { Session } from '../../cli/session.ts';
-import type { Output, Settled } from '../../cli/views/output.ts';
-import { counted } from '../../cli/views/terminal/text.ts';
+import type { EventOf, Output, Settled } from '../../cli/views/output.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import type { TribEvent } from '../../runtime/events.ts';
+import { counted } from '../../core/counted.ts';
 
 export const output: Output = {
-  pipe: { event: eventLines },
+  pipe: {
+    on: {
+      'file-verified': fileLines,
+      'keys-settled': (event) => [
+        `[OK] ${[`${event.written} keys restored`, ...skippedKeys(event)].join(', ')}.`,
+      ],
+    },
+  },
   terminal: {
     preview: () => ({ heading: 'Restore a backup into the cluster', steps: 'if-several' }),
     ending: (_event, _steps, settled) => settled && `Restored ${settledText(settled)} in`,
   },
 };
 
-function eventLines(event: TribEvent, { paint }: Session): string[] {
-  switch (event.type) {
-    case 'file-verified': {
-      const { file, bytes, keys, otherKeys, functions } = event;
-      const parts = [
-        `${keys} keys`,
-        ...(otherKeys > 0 ? [`${otherKeys} in other databases than 0`] : []),
-        ...(functions > 0 ? [`${functions} function ${functions === 1 ? 'library' : 'libraries'}`] : []),
-        byteCount(bytes),
-      ];
-      return [`${paint('green', '[OK]')} ${basename(file)} is valid: ${parts.join(', ')}`];
-    }
-    case 'keys-settled':
-      return [
-        paint('green', `[OK] ${[`${event.written} keys restored`, ...skippedKeys(event)].join(', ')}.`),
-      ];
-    default:
-      return [];
-  }
+function fileLines({ file, bytes, keys, otherKeys, functions }: EventOf<'file-verified'>): string[] {
+  const parts = [
+    `${keys} keys`,
+    ...(otherKeys > 0 ? [`${otherKeys} in other databases than 0`] : []),
+    ...(functions > 0 ? [counted(functions, 'function library', 'function libraries')] : []),
+    byteCount(bytes),
+  ];
+  return [`[OK] ${basename(file)} is valid: ${parts.join(', ')}`];
 }
 
 export function settledText(settled: Settled): string {

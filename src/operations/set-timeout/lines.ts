@@ -1,26 +1,21 @@
 /** Output of `trib set-timeout`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandSetTimeout. */
 
 import type { Output } from '../../cli/views/output.ts';
-import { counted } from '../../cli/views/terminal/text.ts';
+import { counted } from '../../core/counted.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 
 export const output: Output = {
   pipe: {
-    planned: (_plan, _topology, { paint }) => [
-      paint('bold', '>>> Reconfiguring node timeout in every cluster node...'),
-    ],
+    planned: () => ['>>> Reconfiguring node timeout in every cluster node...'],
     stepStarted: () => [],
-    replied({ node, ok, reply }, { paint }) {
-      const name = formatAddress(node);
-      return [
-        ok
-          ? paint('yellow', `*** New timeout set for ${name}`)
-          : paint('red', `ERR setting node-timeout for ${name}: ${reply}`),
-      ];
+    on: {
+      replied({ node, ok, reply }) {
+        const name = formatAddress(node);
+        return [ok ? `*** New timeout set for ${name}` : `ERR setting node-timeout for ${name}: ${reply}`];
+      },
     },
-    finished({ outcome }, { paint }, { replies: { ok, failed } }) {
-      return outcome === 'done' ? [paint('bold', `>>> New node timeout set. ${ok} OK, ${failed} ERR.`)] : [];
-    },
+    finished: ({ outcome }, { replies: { ok, failed } }) =>
+      outcome === 'done' ? [`>>> New node timeout set. ${ok} OK, ${failed} ERR.`] : [],
   },
   terminal: {
     preview({ steps }) {
@@ -29,6 +24,6 @@ export const output: Output = {
     },
     ending: (_, steps) => `Set the node timeout of ${counted(steps.length, 'node')} in`,
     // The last line reports success for all nodes.
-    event: (event) => (event.type === 'replied' && event.ok ? [] : undefined),
+    on: { replied: ({ ok }) => (ok ? [] : undefined) },
   },
 };

@@ -27,10 +27,8 @@ export function heatLines({ topology, load }: SlotHeat, paint: Paint): string[] 
   const signs = cells.map((cpu) =>
     cpu === 0 ? idle : (levels[Math.ceil((cpu / highest) * levels.length) - 1] ?? idle),
   );
-  const painted = (sign: string): string => {
-    const colour = colourOf(levels.indexOf(sign));
-    return colour === undefined ? sign : paint(colour, sign);
-  };
+  const painted = (sign: string): string =>
+    sign === idle ? sign : paint(colourOf(levels.indexOf(sign)), sign);
   const masters = mastersInMap(topology);
   const all = sumOf(load.cpu);
   const owners = slotOwners(topology);
@@ -89,7 +87,6 @@ function sumOf(loads: Float64Array): number {
   return loads.reduce((sum, load) => sum + load, 0);
 }
 
-function colourOf(level: number): Colour | undefined {
-  if (level < 0) return undefined;
+function colourOf(level: number): Colour {
   return level >= 6 ? 'red' : level >= 3 ? 'yellow' : 'green';
 }

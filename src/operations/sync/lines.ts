@@ -2,7 +2,8 @@
 
 import { SOURCE_PASSWORD } from '../../cli/environment.ts';
 import type { Session } from '../../cli/session.ts';
-import type { Output } from '../../cli/views/output.ts';
+import { marked } from '../../cli/views/marks.ts';
+import type { EventLines, EventOf, Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
 import { counted } from '../../core/counted.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
@@ -10,6 +11,17 @@ import type { TribEvent } from '../../runtime/events.ts';
 
 /** A log gets a line for each phase, and then one of this many reports: one in 5 s. */
 const reportsPerLine = 20;
+
+const on: EventLines = {
+  synced: resultLines,
+  'source-released': ({ nodes }, session) => [
+    marked(
+      'done',
+      nodes === 0 ? 'No cutover has locked the source.' : 'The source accepts writes again.',
+      session,
+    ),
+  ],
+};
 
 export const output: Output = {
   stop: {
@@ -24,15 +36,8 @@ export const output: Output = {
           : 'To continue, run the same command again.',
     },
   },
-  pipe: {
-    checksQuietly: true,
-    progress,
-    event: (event, session) => resultLines(event, '[OK]', session) ?? [],
-  },
-  terminal: {
-    preview: () => ({ heading: 'Sync the cluster', steps: 'if-several' }),
-    event: (event, session) => resultLines(event, session.signs.done, session),
-  },
+  pipe: { checksQuietly: true, progress, on },
+  terminal: { preview: () => ({ heading: 'Sync the cluster', steps: 'if-several' }), on },
 };
 
 function progress(): (event: TribEvent) => string {
@@ -44,16 +49,8 @@ function progress(): (event: TribEvent) => string {
   };
 }
 
-function resultLines(
-  event: TribEvent,
-  sign: string,
-  { paint, connection: { sourceCredentials } }: Session,
-): string[] | undefined {
-  const ok = (text: string): string => `${paint('green', sign)} ${text}`;
-  if (event.type === 'source-released')
-    return [ok(event.nodes === 0 ? 'No cutover has locked the source.' : 'The source accepts writes again.')];
-  if (event.type !== 'synced') return undefined;
-  const { written, deleted, cutover } = event;
+function resultLines({ written, deleted, cutover }: EventOf<'synced'>, session: Session): string[] {
+  const ok = (text: string): string => marked('done', text, session);
   const counts = `${counted(written, 'key')} copied, ${deleted} deleted`;
   if (cutover === null) return [ok(`The target has caught up: ${counts}.`)];
   const { stoppedMs, release = 'trib sync --from HOST:PORT --release' } = cutover;
@@ -64,7 +61,7 @@ function resultLines(
         : `The cutover is complete: ${counts}. Writes waited ${stoppedMs} ms.`,
     ),
     'The source refuses writes. Point your applications at the target.',
-    `To let the source accept writes again${sourceCredentials === undefined ? '' : `, set ${SOURCE_PASSWORD} and run`}:`,
+    `To let the source accept writes again${session.connection.sourceCredentials === undefined ? '' : `, set ${SOURCE_PASSWORD} and run`}:`,
     `  ${release}`,
   ];
 }

@@ -10,7 +10,7 @@ import { inspect } from '../../steps/sync-keys/inspect.ts';
 
 /** Throws a TribError ("unsafe"). */
 export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
-  const { dryRun, approve, allowDataLoss } = context;
+  const { dryRun, approve } = context;
   const warn = (message: string): void => context.emit(warning(message));
   const checkpoint = new Checkpoint(step, ends);
   for (const file of checkpoint.unreadable)
@@ -21,7 +21,7 @@ export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context)
     warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
   // The step inspects the target anyway. Reading all keys twice is for those who decide by the result.
   const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
-  const inspection = { request: { ...step, allowDataLoss }, ends, checkpoint, admission };
+  const inspection = { request: step, ends, checkpoint, admission };
   const isContinued =
     start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
   if (dryRun && isContinued && step.readsStream) context.emit(note(continuing));

@@ -73,16 +73,14 @@ async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends
     keys: scope.countIn(source.shards),
     readsStream: await hasStream(until, ends),
     cutoverTimeoutMs: options.cutoverTimeoutMs ?? defaultCutoverTimeoutMs,
-    ...{
-      fromMaster,
-      masters,
-      ...savedSelection(scope.selection),
-      functions,
-      replaceTarget,
-      startOver: options.startOver || undefined,
-      until,
-      stateDir,
-    },
+    fromMaster,
+    masters,
+    ...savedSelection(scope.selection),
+    functions,
+    replaceTarget,
+    startOver: options.startOver || undefined,
+    until,
+    stateDir,
   };
 }
 

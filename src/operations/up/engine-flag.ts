@@ -3,7 +3,7 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { TribError } from '../../core/errors.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import type { UpRequest } from './run.ts';
 
 /** Throws a TribError ("usage"). */
@@ -22,11 +22,9 @@ export function engineOf(word: string): Pick<UpRequest, 'engine' | 'program'> {
 }
 
 function isExecutable(path: string): boolean {
-  try {
+  const isFile = unlessSystemError(() => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
-  } catch (error) {
-    expectSystemError(error);
-    return false;
-  }
+  });
+  return isFile === true;
 }

@@ -6,10 +6,10 @@ import { onSignals, type SignalName, signalCodes } from '../../cli/interrupts.ts
 import type { Session } from '../../cli/session.ts';
 import { writeJson } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
-import { counted } from '../../cli/views/terminal/text.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { systemClock } from '../../core/clock.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import { down } from '../../local/down.ts';
@@ -19,9 +19,10 @@ import { isRunning } from '../../local/process.ts';
 import type { RunningNode, Up } from '../../local/start.ts';
 import { defaultDir, engineName, ensureDir, type LocalCluster } from '../../local/state.ts';
 import { stepStarted } from '../create/lines.ts';
-import { downText, localClusterData, type UpSummary, upText } from './lines.ts';
+import { downText, localClusterData, upText } from './lines.ts';
 import { type UpRequest, up } from './run.ts';
 import { clusterToContinue } from './run-again.ts';
+import type { UpSummary } from './summary.ts';
 
 export interface UpSettings extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credentials'> {
   readonly dir: string | undefined;

@@ -14,9 +14,11 @@ import {
   type LocalNode,
   readState,
   savedNode,
+  sentinelsIn,
+  serversIn,
   writeState,
 } from '../../local/state.ts';
-import { testTls, tlsFilesOf } from '../../local/tls.ts';
+import { type Directives, type TlsChoice, testTls, tlsFilesOf } from '../../local/tls.ts';
 import type { Address, Credentials } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { openPool } from '../../runtime/open-pool.ts';
@@ -25,12 +27,26 @@ import { askLocalServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
 import { create } from '../create/run.ts';
 import { impatient, untilReady } from '../wait/run.ts';
-import type { UpOptions, UpRequest } from './run.ts';
 import { untilGroupReady } from './run-group.ts';
 import { replaceEndedMasters } from './run-successors.ts';
 
+/** What `trib up` is told also about a cluster that exists. */
+export interface ClusterRequest {
+  /** The caller holds its lock. */
+  readonly dir: string;
+  /** Accept a cluster that runs already, and finish one that is half made. */
+  readonly ifNotExists: boolean;
+  /** Per master. */
+  readonly replicas: number;
+  readonly nodeTimeoutMs: number;
+  /** The password of the nodes, and its user. Undefined: none. */
+  readonly credentials: Credentials | undefined;
+  /** Undefined: no TLS. */
+  readonly tls: TlsChoice | undefined;
+}
+
 /** Directives that make a node persist its data. */
-export const persistenceDirectives: readonly (readonly [string, string])[] = [['appendonly', 'yes']];
+export const persistenceDirectives: Directives = [['appendonly', 'yes']];
 
 /** Long enough for an election and for loading large data sets. */
 const readyTimeoutMs = 60_000;
@@ -39,7 +55,7 @@ const readyTimeoutMs = 60_000;
 export function clusterToContinue({
   dir,
   ifNotExists,
-}: Pick<UpRequest, 'dir' | 'ifNotExists'>): LocalCluster | undefined {
+}: Pick<ClusterRequest, 'dir' | 'ifNotExists'>): LocalCluster | undefined {
   const cluster = readState(dir);
   if (cluster === undefined || ifNotExists) return cluster;
   const isAlive = cluster.kept !== undefined || cluster.nodes.some(isRunning);
@@ -51,10 +67,10 @@ export function clusterToContinue({
  * throws a TribError. Returns undefined for a cluster that has never been ready and has no keys.
  */
 export async function* restartCluster(
-  { dir, ...given }: UpRequest,
+  { dir, ...given }: ClusterRequest,
   former: LocalCluster,
   clock: Clock,
-  options: UpOptions,
+  options: OperationOptions,
 ): AsyncGenerator<TribEvent, Up | undefined> {
   if (former.nodes.length === 0) return undefined;
   const credentials = requireSameCredentials(dir, former, given.credentials);
@@ -65,17 +81,10 @@ export async function* restartCluster(
   const running = former.nodes.filter(isRunning);
   const ended = former.nodes.filter((node) => !running.includes(node));
   const { engine, program, kept } = former;
-  const { nodeTimeoutMs } = kept ?? former.inMemory ?? given;
+  const { nodeTimeoutMs, replicas = given.replicas } = kept ?? former.inMemory ?? given;
   const access = { ...options, credentials, tls: tls?.settings };
-  const request = {
-    engine,
-    program,
-    dir,
-    nodeTimeoutMs,
-    directives: kept === undefined ? [] : persistenceDirectives,
-    credentials,
-    tls,
-  };
+  const directives = kept === undefined ? [] : persistenceDirectives;
+  const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls };
   let cluster = former;
   const started: RunningNode[] = [];
   const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
@@ -87,31 +96,17 @@ export async function* restartCluster(
     });
     started.push(...processes);
   };
-  const servers = ended.filter(({ sentinel }) => sentinel !== true);
+  const servers = serversIn(ended);
   try {
     // Sentinels that start before a master with data serves would replace it by a replica with older data.
     if (kept !== undefined) await restart(servers);
     if (isHalfMade && !(await hasKeys(cluster, access))) return undefined;
-    await restart(ended.filter(({ sentinel }) => sentinel === true));
+    await restart(sentinelsIn(ended));
     if (kept === undefined && servers.length > 0) {
       yield* replaceEndedMasters(cluster, nodeTimeoutMs, access);
       await restart(servers);
     }
-    if (isHalfMade && cluster.masterName === undefined) {
-      const { replicas = given.replicas } = kept ?? former.inMemory ?? given;
-      for await (const event of create({
-        ...access,
-        nodes: cluster.nodes.map(addressOf),
-        replicas,
-        ifNotExists: true,
-      }))
-        if (event.type !== 'finished') yield event;
-    }
-    const events =
-      cluster.masterName === undefined
-        ? untilServing(cluster.nodes.map(addressOf), access)
-        : untilGroupReady(cluster.nodes, access);
-    for await (const event of events) if (event.type !== 'finished') yield event;
+    for await (const event of complete(cluster, replicas, access)) if (event.type !== 'finished') yield event;
     cluster = { ...cluster, starting: undefined };
     writeState(dir, cluster);
     return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
@@ -121,10 +116,22 @@ export async function* restartCluster(
   }
 }
 
+/** Finishes a half-made cluster whose nodes run, and waits until it is ready. */
+async function* complete(
+  { nodes, masterName, starting }: LocalCluster,
+  replicas: number,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  if (masterName !== undefined) return yield* untilGroupReady(nodes, options);
+  const addresses = nodes.map(addressOf);
+  if (starting !== undefined) yield* create({ ...options, nodes: addresses, replicas, ifNotExists: true });
+  yield* untilServing(addresses, options);
+}
+
 async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Promise<boolean> {
   const pool = openPool(options);
   try {
-    for (const node of nodes.filter(({ sentinel }) => sentinel !== true)) {
+    for (const node of serversIn(nodes)) {
       const view = isRunning(node) ? await askLocalServer(pool, addressOf(node)) : undefined;
       if (view !== undefined && (view.keyCount > 0 || (view.loading && view.role === 'master'))) return true;
     }
@@ -141,7 +148,7 @@ async function untilStartedOrEnded(
   clock: Clock,
   access: NodeAccess,
 ): Promise<void> {
-  for (const node of nodes.filter(({ sentinel }) => sentinel !== true)) {
+  for (const node of serversIn(nodes)) {
     await waitUntilReady(fromEarlierRun(node), node.port, join(dir, node.dir), clock, access).catch(
       (error: unknown) => {
         if (isRunning(node)) throw error;
@@ -187,7 +194,7 @@ function requireSameCredentials(
   return credentials;
 }
 
-function requireSameTls(dir: string, { tls }: LocalCluster, given: UpRequest['tls']): void {
+function requireSameTls(dir: string, { tls }: LocalCluster, given: TlsChoice | undefined): void {
   if (given === undefined) return;
   if (tls === undefined) {
     throw new TribError('usage', `The cluster in ${dir} was made without TLS, which cannot be added now.`, {

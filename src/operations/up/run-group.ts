@@ -2,12 +2,14 @@
  * Starts a master with its replicas, and Sentinels that watch them. All have configuration files, in which Sentinels
  * save who is the master, so a restarted server keeps its role.
  */
+
 import { type Clock, delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import { passwordDirectives, sentinelPasswordLines } from '../../local/password.ts';
 import { type RunningNode, type StartRequest, startNodes } from '../../local/start.ts';
-import { type TlsFiles, tlsDirectives } from '../../local/tls.ts';
+import { addressOf, type LocalNode, sentinelsIn } from '../../local/state.ts';
+import { type Directives, listenDirectives } from '../../local/tls.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { openPool } from '../../runtime/open-pool.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
@@ -27,8 +29,6 @@ export interface GroupRequest extends Omit<StartRequest, 'count' | 'file'> {
   readonly replicas: number;
   readonly sentinels: number;
 }
-
-type Directives = readonly (readonly [string, string])[];
 
 /** Calls `onStart` with all processes so far after each start. On failure, the caller stops them. */
 export async function startGroup(
@@ -87,12 +87,10 @@ async function untilConnected(
 
 /** Yields events until all nodes know each other and all replicas are in sync, then those of a check. */
 export async function* untilGroupReady(
-  nodes: readonly Pick<RunningNode, 'port' | 'sentinel'>[],
+  nodes: readonly LocalNode[],
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  const seeds = nodes
-    .filter(({ sentinel }) => sentinel === true)
-    .map(({ port }) => ({ host: '127.0.0.1', port }));
+  const seeds = sentinelsIn(nodes).map(addressOf);
   const conditions = ['ok', 'converged', 'replicas'] as const;
   for await (const event of wait({ ...options, seeds, for: conditions, timeoutMs: readyTimeoutMs }))
     if (event.type !== 'finished') yield event;
@@ -103,18 +101,13 @@ export async function* untilGroupReady(
   }
 }
 
-function listening(port: number, tls: TlsFiles | undefined): Directives {
-  return [...(tls === undefined ? ([['port', String(port)]] as const) : tlsDirectives(port, tls))];
-}
-
 function linesOf(directives: Directives): string {
   return directives.map(([name, value]) => `${name} "${value.replace(/["\\]/g, '\\$&')}"\n`).join('');
 }
 
 function serverFile({ tls, directives, credentials }: GroupRequest, port: number): string {
   const common: Directives = [
-    ...listening(port, tls?.files),
-    ['bind', '127.0.0.1'],
+    ...listenDirectives(port, tls?.files),
     ['save', ''],
     ['repl-diskless-sync-delay', '0'],
     ...directives,
@@ -122,20 +115,17 @@ function serverFile({ tls, directives, credentials }: GroupRequest, port: number
   return linesOf(common) + (credentials === undefined ? '' : passwordDirectives(credentials));
 }
 
+type SentinelSettings = Pick<GroupRequest, 'tls' | 'nodeTimeoutMs' | 'credentials' | 'sentinels'>;
+
 /** The configuration file of a new Sentinel. */
 export function sentinelFile(
-  {
-    tls,
-    nodeTimeoutMs,
-    credentials,
-    sentinels,
-  }: Pick<GroupRequest, 'tls' | 'nodeTimeoutMs' | 'credentials' | 'sentinels'>,
+  { tls, nodeTimeoutMs, credentials, sentinels }: SentinelSettings,
   port: number,
   masterPort: number,
 ): string {
   const quorum = Math.floor(sentinels / 2) + 1;
   return [
-    linesOf([...listening(port, tls?.files), ['bind', '127.0.0.1']]),
+    linesOf(listenDirectives(port, tls?.files)),
     `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${masterPort} ${quorum}\n`,
     `sentinel down-after-milliseconds ${MASTER_NAME} ${nodeTimeoutMs}\n`,
     credentials === undefined ? '' : sentinelPasswordLines(MASTER_NAME, credentials),

@@ -21,49 +21,38 @@ import {
   savedNode,
   writeState,
 } from '../../local/state.ts';
-import {
-  makeTlsFiles,
-  readTls,
-  requireNoTlsFolder,
-  type TlsChoice,
-  testTls,
-  tlsFilesOf,
-} from '../../local/tls.ts';
-import type { Credentials } from '../../protocol/text/addresses.ts';
+import { makeTlsFiles, readTls, requireNoTlsFolder, testTls, tlsFilesOf } from '../../local/tls.ts';
 import type { Finished, TribEvent } from '../../runtime/events.ts';
 import { note } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
 import { create } from '../create/run.ts';
-import { clusterToContinue, persistenceDirectives, restartCluster, untilServing } from './run-again.ts';
+import {
+  type ClusterRequest,
+  clusterToContinue,
+  persistenceDirectives,
+  restartCluster,
+  untilServing,
+} from './run-again.ts';
 import { MASTER_NAME, startGroup, untilGroupReady } from './run-group.ts';
 
-export interface UpRequest {
+export interface UpRequest extends ClusterRequest {
   readonly masters: number;
-  /** Per master. */
-  readonly replicas: number;
   /** Number of Sentinels that watch one master and its replicas. Undefined: start a cluster. */
   readonly sentinels?: number | undefined;
   readonly firstPort: number;
   readonly engine: Engine;
   /** The server's name on the PATH, or its path. Default: redis-server. */
   readonly program?: string | undefined;
-  /** Accept a cluster that runs already, and finish one that is half made. */
-  readonly ifNotExists: boolean;
   /** This run has created the folder. */
   readonly ownsDir: boolean;
-  /** The caller holds its lock. */
-  readonly dir: string;
-  readonly nodeTimeoutMs: number;
   /** Persist the data with append only files, and keep it when the cluster is stopped. */
   readonly keep: boolean;
-  /** The password of the nodes, and its user. Undefined: none. */
-  readonly credentials: Credentials | undefined;
-  /** Undefined: no TLS. */
-  readonly tls: TlsChoice | undefined;
 }
 
-/** Options of the operations; credentials and TLS are part of the request. */
-export type UpOptions = Omit<OperationOptions, 'credentials' | 'tls'>;
+interface Tools {
+  readonly clock: Clock;
+  readonly random: Random;
+}
 
 /**
  * Creates a cluster, or restarts the ended nodes of the one in the folder. Yields events, and returns when all nodes agree on all
@@ -72,10 +61,10 @@ export type UpOptions = Omit<OperationOptions, 'credentials' | 'tls'>;
  */
 export async function* up(
   request: UpRequest,
-  tools: { readonly clock: Clock; readonly random: Random },
-  options: UpOptions = {},
+  tools: Tools,
+  options: Omit<OperationOptions, 'credentials' | 'tls'>,
 ): AsyncGenerator<TribEvent, Up> {
-  const { dir, credentials } = request;
+  const { dir } = request;
   const former = clusterToContinue(request);
   if (former !== undefined) {
     const ownsDir = former.ownsDir || request.ownsDir;
@@ -88,62 +77,84 @@ export async function* up(
   // Check the user's files before creating anything.
   if (request.tls === 'made') requireNoTlsFolder(dir);
   else if (request.tls !== undefined) await testTls(request.tls);
-  const settings = { nodeTimeoutMs: request.nodeTimeoutMs, replicas: request.replicas };
-  const base: Omit<LocalCluster, 'nodes'> = {
-    version: 1,
-    engine: request.engine,
-    startedAtMs: tools.clock.nowMs(),
-    program: request.program,
-    ownsDir: ensureDir(dir) || request.ownsDir || former?.ownsDir === true,
-    ...(request.sentinels === undefined ? {} : { masterName: MASTER_NAME }),
-    ...(request.keep ? { kept: settings } : { inMemory: settings }),
-    ...(credentials === undefined ? {} : { password: passwordNote(credentials, request.keep) }),
-    ...(request.tls === undefined ? {} : { tls: request.tls }),
-  };
-  const directives = request.keep ? persistenceDirectives : [];
-  let saved: LocalCluster = { ...base, nodes: [], starting: [] };
-  const save = (change: Partial<LocalCluster>): LocalCluster => {
+  const ownsDir = ensureDir(dir) || request.ownsDir || former?.ownsDir === true;
+  let saved = firstState({ ...request, ownsDir }, tools.clock);
+  const save = (change: Partial<LocalCluster>): void => {
     saved = { ...saved, ...change };
     writeState(dir, saved);
-    return saved;
   };
-  const write = (processes: readonly RunningNode[]) => save({ nodes: processes.map(savedNode) });
-  const onFolders = (starting: readonly string[]) => save({ starting });
-  const count = request.masters * (request.replicas + 1);
   try {
-    if (request.tls === 'made') {
-      write([]);
-      await makeTlsFiles(dir, tools.clock, tools.random);
-    }
-    const tls = request.tls && readTls(tlsFilesOf(dir, request.tls));
-    if (request.sentinels !== undefined) {
-      const groupRequest = { ...request, sentinels: request.sentinels, directives, tls, onFolders };
-      const processes = await startGroup(groupRequest, tools.clock, tools.random, write);
-      yield* untilGroupReady(processes, { ...options, credentials, tls: tls?.settings });
-      return { cluster: save({ starting: undefined }), processes };
-    }
-    const formed =
-      request.engine === 'bundled'
-        ? (ports: readonly number[]) => formedCluster(ports, request.replicas, tools.random)
-        : undefined;
-    const nodeRequest = { ...request, count, directives, tls, formed, onFolders };
-    const processes = await startNodes(nodeRequest, tools.clock, tools.random, write);
-    const nodes = processes.map(addressOf);
-    const access = { credentials, tls: tls?.settings };
-    const events =
-      formed === undefined
-        ? create({ ...options, ...access, nodes, replicas: request.replicas, waitServing: true })
-        : untilServing(nodes, { ...options, ...access });
-    for await (const event of events) {
-      yield event.type === 'finished' ? { ...event, operation: 'create' } : event;
-      if (event.type === 'finished') requireSuccess(event);
-    }
-    return { cluster: save({ starting: undefined }), processes };
+    const processes = yield* startNew(request, tools, options, save);
+    save({ starting: undefined });
+    return { cluster: saved, processes };
   } catch (error) {
     const cluster = readState(dir);
     if (cluster !== undefined) await removeCluster(dir, cluster, tools.clock);
     throw error;
   }
+}
+
+function firstState(request: UpRequest, clock: Clock): LocalCluster {
+  const { engine, program, ownsDir, nodeTimeoutMs, replicas, keep, credentials, tls } = request;
+  const settings = { nodeTimeoutMs, replicas };
+  return {
+    version: 1,
+    engine,
+    startedAtMs: clock.nowMs(),
+    program,
+    ownsDir,
+    masterName: request.sentinels === undefined ? undefined : MASTER_NAME,
+    ...(keep ? { kept: settings } : { inMemory: settings }),
+    password: credentials && passwordNote(credentials, keep),
+    tls,
+    nodes: [],
+    starting: [],
+  };
+}
+
+/** Returns the processes when they are ready. On failure, the caller removes what `save` was told of. */
+async function* startNew(
+  request: UpRequest,
+  { clock, random }: Tools,
+  options: OperationOptions,
+  save: (change: Partial<LocalCluster>) => void,
+): AsyncGenerator<TribEvent, RunningNode[]> {
+  const { dir, credentials, replicas, sentinels } = request;
+  const onStart = (processes: readonly RunningNode[]): void => save({ nodes: processes.map(savedNode) });
+  if (request.tls === 'made') {
+    onStart([]);
+    await makeTlsFiles(dir, clock, random);
+  }
+  const tls = request.tls && readTls(tlsFilesOf(dir, request.tls));
+  const access = { ...options, credentials, tls: tls?.settings };
+  const directives = request.keep ? persistenceDirectives : [];
+  const common = {
+    ...request,
+    directives,
+    tls,
+    onFolders: (starting: readonly string[]) => save({ starting }),
+  };
+  if (sentinels !== undefined) {
+    const processes = await startGroup({ ...common, sentinels }, clock, random, onStart);
+    yield* untilGroupReady(processes, access);
+    return processes;
+  }
+  const formed =
+    request.engine === 'bundled'
+      ? (ports: readonly number[]) => formedCluster(ports, replicas, random)
+      : undefined;
+  const count = request.masters * (replicas + 1);
+  const processes = await startNodes({ ...common, count, formed }, clock, random, onStart);
+  const nodes = processes.map(addressOf);
+  const events =
+    formed === undefined
+      ? create({ ...access, nodes, replicas, waitServing: true })
+      : untilServing(nodes, access);
+  for await (const event of events) {
+    yield event.type === 'finished' ? { ...event, operation: 'create' } : event;
+    if (event.type === 'finished') requireSuccess(event);
+  }
+  return processes;
 }
 
 function requireSuccess({ outcome, ok }: Finished): void {

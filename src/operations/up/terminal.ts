@@ -4,19 +4,19 @@ import type { Session } from '../../cli/session.ts';
 import { groupCheckLines, groupColumns } from '../../cli/views/terminal/group.ts';
 import { checkLines } from '../../cli/views/terminal/health.ts';
 import { nodeLines } from '../../cli/views/terminal/nodes.ts';
-import { counted, duration, notice } from '../../cli/views/terminal/text.ts';
-import type { ClusterNode, Topology } from '../../cluster/topology.ts';
-import type { LocalNode } from '../../local/state.ts';
+import { duration, notice } from '../../cli/views/terminal/text.ts';
+import { counted } from '../../core/counted.ts';
+import { sentinelsIn } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
-import { pidIn, sentinelsIn, type UpSummary } from './lines.ts';
+import { accessWords, endedText, pidAt, type UpSummary } from './summary.ts';
 
-/** `access`: flags that redis-cli and trib need to connect, with a leading space. */
 export function upLines(
   { dir, cluster, topology, group, tookMs, down }: UpSummary,
-  access: string,
   session: Session,
 ): string[] {
-  const port = (group === undefined ? cluster.nodes : sentinelsIn(cluster))[0]?.port ?? '';
+  const access = accessWords(dir, cluster);
+  const pidOf = (address: string): string => pidAt(address, cluster.nodes);
+  const port = (group === undefined ? cluster.nodes : sentinelsIn(cluster.nodes))[0]?.port ?? '';
   const hints = [
     group === undefined
       ? ['connect', `redis-cli -c -p ${port}${access}`]
@@ -26,9 +26,7 @@ export function upLines(
   ];
   const what = group === undefined ? 'The cluster' : 'The master with its Sentinels';
   return [
-    ...(group === undefined
-      ? nodesWithPids(topology, cluster.nodes, session)
-      : groupColumns(group, session, pidIn(cluster.nodes))),
+    ...(group === undefined ? nodeLines(topology, session, pidOf) : groupColumns(group, session, pidOf)),
     '',
     ...notice('done', `${what} is ready after ${duration(tookMs)}, in ${dir}`, session),
     '',
@@ -38,13 +36,14 @@ export function upLines(
 
 export function statusLines(dir: string, status: Status, session: Session): string[] {
   const { cluster, topology, findings, checkedGroup, ended, ok } = status;
+  const pidOf = (address: string): string => pidAt(address, cluster.nodes);
   return [
     ...(topology === undefined
       ? []
       : [
           ...checkLines({ topology, findings, reports: [], moves: [] }, session),
           '',
-          ...nodesWithPids(topology, cluster.nodes, session),
+          ...nodeLines(topology, session, pidOf),
           '',
         ]),
     ...(checkedGroup === undefined
@@ -52,17 +51,10 @@ export function statusLines(dir: string, status: Status, session: Session): stri
       : [
           ...groupCheckLines(checkedGroup.group, checkedGroup.findings, session),
           '',
-          ...groupColumns(checkedGroup.group, session, pidIn(cluster.nodes)),
+          ...groupColumns(checkedGroup.group, session, pidOf),
           '',
         ]),
-    ...ended.flatMap(({ port, pid }) =>
-      notice('error', `The node on port ${port} (process ${pid}) is not running.`, session),
-    ),
+    ...ended.flatMap((node) => notice('error', endedText(node), session)),
     ...(ok ? notice('done', `${counted(cluster.nodes.length, 'node')} running, in ${dir}`, session) : []),
   ];
-}
-
-function nodesWithPids(topology: Topology, nodes: readonly LocalNode[], session: Session): string[] {
-  const cellOf = ({ address }: ClusterNode): string => pidIn(nodes)(`:${address.port}`);
-  return nodeLines(topology, session, [{ head: 'pid', align: 'right', cellOf }]);
 }

@@ -1,10 +1,10 @@
 /** Output of `trib verify`. */
 
 import type { Session } from '../../cli/session.ts';
-import type { Output } from '../../cli/views/output.ts';
+import { marked } from '../../cli/views/marks.ts';
+import type { EventOf, Output } from '../../cli/views/output.ts';
 import { counted } from '../../core/counted.ts';
 import type { DataDifference } from '../../plan/reports.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 
 const maxShown = 100;
@@ -25,35 +25,24 @@ const texts: Record<DataDifference['kind'], string> = {
 };
 
 export const output: Output = {
-  pipe: { event: (event, session) => resultLines(event, ['[OK]', '[WARNING]', '[ERR]'], session) ?? [] },
-  terminal: {
-    event: (event, session) => {
-      const { done, warning, error } = session.signs;
-      return resultLines(event, [done, warning, error], session);
-    },
-  },
+  pipe: { on: { verified: resultLines } },
+  terminal: { on: { verified: resultLines } },
 };
 
-function resultLines(
-  event: TribEvent,
-  [ok, warning, error]: readonly [string, string, string],
-  { paint }: Session,
-): string[] | undefined {
-  if (event.type !== 'verified') return undefined;
+function resultLines(event: EventOf<'verified'>, session: Session): string[] {
   const { keys, differenceCount, differences, changingCount, changing, expiredKeys } = event;
   const undecided = `${counted(changingCount, 'key')} kept changing on both sides, and can be compared only while writes are stopped:`;
-  const lines =
-    changingCount === 0 ? [] : [`${paint('yellow', warning)} ${undecided}`, ...keyLines(changing)];
-  if (expiredKeys !== undefined)
-    lines.push(
-      `${paint('yellow', warning)} Not compared: ${counted(expiredKeys, 'key')} of the backup, expired by the clock of the target.`,
-    );
+  const lines = changingCount === 0 ? [] : [marked('warning', undecided, session), ...keyLines(changing)];
+  if (expiredKeys !== undefined) {
+    const expired = `Not compared: ${counted(expiredKeys, 'key')} of the backup, expired by the clock of the target.`;
+    lines.push(marked('warning', expired, session));
+  }
   const compared = counted(keys, 'key');
-  if (differenceCount === 0) return [...lines, `${paint('green', ok)} No difference in ${compared}.`];
+  if (differenceCount === 0) return [...lines, marked('done', `No difference in ${compared}.`, session)];
   const more = differenceCount - maxShown;
   return [
     ...lines,
-    `${paint('red', error)} ${counted(differenceCount, 'difference')} in ${compared}:`,
+    marked('error', `${counted(differenceCount, 'difference')} in ${compared}:`, session),
     ...differences.slice(0, maxShown).map(({ name, kind }) => `    - ${name}: ${texts[kind]}`),
     ...(more > 0 ? [`    and ${more} more; --json lists ${differences.length}`] : []),
     ...(differences.some(({ kind }) => kind === 'ttl') ? [ttlHint] : []),

@@ -6,12 +6,11 @@ import { milliseconds } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { Output } from '../../cli/views/output.ts';
-import { closing } from '../../cli/views/plan-lines.ts';
 import { conditions } from '../../cluster/readiness.ts';
 import { wait } from './run.ts';
 
 const output: Output = {
-  pipe: { finished: closing('The cluster is ready.') },
+  pipe: { success: 'The cluster is ready.' },
   terminal: { ending: () => 'The cluster is ready after' },
 };
 

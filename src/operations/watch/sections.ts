@@ -1,14 +1,13 @@
 /** Draws the sections around the table of nodes: summary, slot map, moves, hot slots, problems and events. */
 
-import type { Colour } from '../../cli/style.ts';
 import { adviceOf, rootFindings } from '../../cli/views/advice.ts';
 import { cpuText, trafficText } from '../../cli/views/load-text.ts';
+import { markColours } from '../../cli/views/marks.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
-import { counted } from '../../cli/views/terminal/text.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import type { Severity } from '../../core/severity.ts';
+import { counted } from '../../core/counted.ts';
 import type { RunningJob } from '../../runtime/jobs/messages.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
 import type { MoveState } from './run/moves.ts';
@@ -24,12 +23,6 @@ import {
   widthOf,
   wrap,
 } from './text.ts';
-
-const colourOfSeverity: Readonly<Record<Severity, Colour>> = {
-  error: 'red',
-  warning: 'yellow',
-  note: 'cyan',
-};
 
 const labelWidth = 9;
 const widthForNames = 110;
@@ -98,9 +91,9 @@ export function moveLines(state: WatchState, { signOf }: MapSigns, width: number
   return [
     title('moves'),
     ...state.jobs.map((job): Line => [['cyan', `trib ${job.operation}`], `  ${progressOfJob(job)}`]),
-    ...state.moves.flatMap((move): Line[] => [
-      [['cyan', `${name(move.sourceId)} -> ${name(move.targetId)}`], `  ${progressOf(move)}`],
-    ]),
+    ...state.moves.map(
+      (move): Line => [['cyan', `${name(move.sourceId)} -> ${name(move.targetId)}`], `  ${progressOf(move)}`],
+    ),
   ];
 }
 
@@ -164,7 +157,7 @@ export function problemLines(
       const { severity, message } = finding;
       const [remedy] = severity === 'error' && maxLines > 1 ? adviceOf(finding) : [];
       return [
-        ...entry([colourOfSeverity[severity], padEnd(severity, labelWidth)], message),
+        ...entry([markColours[severity], padEnd(severity, labelWidth)], message),
         ...(remedy === undefined ? [] : entry(['dim', padEnd('remedy', labelWidth)], remedy)),
       ];
     }),

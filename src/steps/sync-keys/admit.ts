@@ -23,8 +23,6 @@ export const continuing = 'Continuing an earlier sync: the keys on the target ar
 const howToReopen =
   'If they are back on the source, first run the command with --release, and without --cutover or --once. For a new start, add --start-over.';
 
-export type Request = Pick<SyncKeys, 'until' | 'replaceTarget' | 'startOver' | 'functions'>;
-
 export interface Admission {
   /**
    * "complete": the cutover that is asked for was done before. "new": the target has no keys to account for. "continued": nobody has
@@ -40,7 +38,7 @@ export interface Admission {
 }
 
 /** Throws a TribError ("unsafe") after a cutover, and for functions that the sync would destroy. */
-export async function admit(request: Request, ends: Ends, checkpoint: Checkpoint): Promise<Admission> {
+export async function admit(request: SyncKeys, ends: Ends, checkpoint: Checkpoint): Promise<Admission> {
   const { source, target, scope } = ends;
   const final: Cutover[] = [];
   for (const cutover of checkpoint.cutovers) if (await isInForce(cutover, source)) final.push(cutover);

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { systemRandom } from '../../core/random.ts';
 import { integer, tryParseJson } from '../../core/schema.ts';
@@ -176,12 +176,10 @@ export class Checkpoint {
     const { source, target, scope } = this.#ends;
     const text = JSON.stringify({
       ...{ version: CHECKPOINT_VERSION, source: source.layout.names, target: target.layout.names },
-      ...{
-        ...savedSelection(scope.selection),
-        addresses: this.#addresses,
-        startedMs: this.#startedMs,
-        ...progress,
-      },
+      ...savedSelection(scope.selection),
+      addresses: this.#addresses,
+      startedMs: this.#startedMs,
+      ...progress,
     });
     if (text === this.#text) return;
     if (this.#text === '') makeFolder(this.dir);
@@ -242,13 +240,4 @@ function readAll(dir: string | undefined): { readonly all: Saved[]; readonly unr
     else all.push({ ...saved, name });
   }
   return { all, unreadable };
-}
-
-function unlessSystemError<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    expectSystemError(error);
-    return undefined;
-  }
 }

@@ -1,6 +1,7 @@
 /** Compares a target that has keys with its source and the ledger, and decides whether a sync may write to it. */
 
 import { counted } from '../../core/counted.ts';
+import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
@@ -8,7 +9,7 @@ import { warning } from '../../runtime/events.ts';
 import { patiently } from '../../transfer/live/patiently.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
-import { type Admission, cutoverIsFinal, type Request, refuseUnrecordedCutover } from './admit.ts';
+import { type Admission, cutoverIsFinal, refuseUnrecordedCutover } from './admit.ts';
 import type { Checkpoint, Progress } from './checkpoint.ts';
 import type { Ends } from './ends.ts';
 import { type Compared, Comparison } from './proof/comparison.ts';
@@ -19,7 +20,7 @@ import { areEditsOwn, mayHaveMigrated } from './proof/write-counts.ts';
 import { lossesSince } from './target.ts';
 
 export interface Inspection {
-  readonly request: Request & { readonly allowDataLoss?: boolean | undefined };
+  readonly request: SyncKeys;
   readonly ends: Ends;
   readonly checkpoint: Checkpoint;
   readonly admission: Admission;
@@ -48,7 +49,7 @@ export async function inspect(inspection: Inspection, context: Context): Promise
   const { losses, keys, hasLedger } = await compare(inspection, context);
   if (admission.start === 'continued') return true;
   const isContinued = losses.isEmpty && admission.saved !== undefined;
-  const objection = request.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
+  const objection = context.allowDataLoss ? undefined : objectionTo(keys, isContinued, checkpoint);
   if (!isContinued && !request.replaceTarget) {
     const hint = `Nothing was changed. ${hintOf(admission.saved, checkpoint.cutovers.length > 0)}`;
     throw losses.refusal(

@@ -46,9 +46,8 @@ export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' |
         watch.gaps.clear();
         return admit(step, ends, checkpoint);
       });
-      const request = { ...step, allowDataLoss: context.allowDataLoss };
       if (admission.start !== 'complete')
-        return await new Sync(step, { request, ends, checkpoint, admission }, watch, context).run();
+        return await new Sync({ request: step, ends, checkpoint, admission }, watch, context).run();
     } finally {
       watch.close();
     }
@@ -77,16 +76,14 @@ class Sync {
   #written = 0;
   #phase: SyncProgress['phase'] = 'copying';
 
-  constructor(step: SyncKeys, inspection: Inspection, watch: Watch, context: StepContext) {
+  constructor(inspection: Inspection, watch: Watch, context: StepContext) {
+    const { request: step, ends, checkpoint, admission } = inspection;
     this.#step = step;
     this.#inspection = inspection;
     this.#watch = watch;
     this.#context = {
       ...context,
-      signal: AbortSignal.any([
-        this.#ended.signal,
-        ...(context.signal === undefined ? [] : [context.signal]),
-      ]),
+      signal: AbortSignal.any([this.#ended.signal, context.signal]),
       joinTimeoutMs: step.until === 'stopped' ? Number.POSITIVE_INFINITY : context.joinTimeoutMs,
       emit: (event: TribEvent) => {
         if (event.type === 'keys-written') this.#written += event.keys;
@@ -94,8 +91,7 @@ class Sync {
       },
     };
     // Each snapshot and each wait for the pace listens to it.
-    setMaxListeners(0, this.#context.signal as AbortSignal);
-    const { ends, checkpoint, admission } = inspection;
+    setMaxListeners(0, this.#context.signal);
     this.#syncer = new Syncer(step, ends, checkpoint, admission.saved, this.#context);
   }
 

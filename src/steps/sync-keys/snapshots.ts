@@ -99,7 +99,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
   const client = source.pool.at(node, 'snapshot');
   let snapshot: Snapshot | undefined;
   try {
-    snapshot = await readSnapshot(client, { clock, silenceMs, ...(signal && { signal }) });
+    snapshot = await readSnapshot(client, { clock, silenceMs, signal });
     source.onRead(positionIn(parseInfo(String(await client.demand(['INFO', 'replication'])))));
     let heldBytes = 0;
     for await (const piece of snapshot.pieces) {
@@ -114,7 +114,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
     if (!(error instanceof TribError || error instanceof RdbError)) throw error;
     const reason = messageOf(error).replace(/\.$/, '');
     const message = `Copying with SCAN instead of the snapshot of ${formatAddress(node.address)}: ${reason}.`;
-    if (signal?.aborted !== true) emit(note(message));
+    if (!signal.aborted) emit(note(message));
     yield undefined;
   } finally {
     snapshot?.close();

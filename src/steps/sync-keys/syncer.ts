@@ -386,12 +386,10 @@ export class Syncer {
         usage: this.usage?.saved,
         cutover: this.#cutover,
         writes,
-        ...{
-          ledger: ledger.state,
-          edits: edited.counts,
-          lost: lost.ranges(),
-          libraries: [...this.#libraries],
-        },
+        ledger: ledger.state,
+        edits: edited.counts,
+        lost: lost.ranges(),
+        libraries: [...this.#libraries],
       });
       ledger.save();
     });

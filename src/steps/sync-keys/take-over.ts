@@ -1,6 +1,6 @@
 /** Takes over the target at the start of a run: from then on, every key in scope is in the ledger or in the watch. */
 
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { digestsOf, librariesOn } from './functions.ts';
 import { type Inspection, inspect } from './inspect.ts';
@@ -33,7 +33,8 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   const adopt = (keys: readonly Compared[]): void => {
     for (const key of keys)
       if (key.change !== 'return') fresh.record(key, key.copy ? stateOf(key.copy) : editedState(true));
-    saveIfPossible(() => fresh.save());
+    // The first round warns about a folder that cannot be written.
+    unlessSystemError(() => fresh.save());
   };
   let isContinued = saved !== undefined;
   try {
@@ -48,7 +49,7 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   const libraries = [...(found?.libraries ?? []), ...present];
   if (request.startOver)
     for (const cutover of admission.final)
-      if (ends.scope.isSameAs(cutover.scope.selection)) saveIfPossible(cutover.release);
+      if (ends.scope.isSameAs(cutover.scope.selection)) unlessSystemError(cutover.release);
   if (isContinued && kept !== undefined) {
     removeLedger(dir, fresh.state);
     return { isContinued, ledger: new Ledger(dir, kept), libraries };
@@ -57,13 +58,4 @@ export async function takeOver(inspection: Inspection, context: StepContext): Pr
   fresh.confirm();
   fresh.nextRound();
   return { isContinued, ledger: fresh, libraries };
-}
-
-/** The first round warns about a folder that cannot be written. */
-function saveIfPossible(save: () => void): void {
-  try {
-    save();
-  } catch (error) {
-    expectSystemError(error);
-  }
 }

@@ -60,27 +60,19 @@ export async function watchUsage(
   } finally {
     feeds.close();
   }
-  const { writes, crossSlot, databases } = usage.report;
   emit({ type: 'usage-seen', ...usage.report });
   warnOfUsage(usage.report, `Within ${time}`, emit);
-  if (usage.unplaced > 0)
-    emit(
-      note(
-        `trib could not check ${counted(usage.unplaced, 'write')}, since the source did not say to which database they went.`,
-      ),
-    );
-  else if (writes === 0)
-    emit(
-      note(
-        'There was no write to these keys, so it is unknown whether your applications will work on a cluster.',
-      ),
-    );
-  else if (crossSlot.length + databases.length === 0)
-    emit(
-      note(
-        `trib saw ${counted(writes, 'write')}, and none that a cluster would refuse. It cannot see reads, such as MGET.`,
-      ),
-    );
+  const remark = remarkOn(usage);
+  if (remark !== undefined) emit(note(remark));
+}
+
+function remarkOn({ unplaced, report: { writes, crossSlot, databases } }: Usage): string | undefined {
+  if (unplaced > 0)
+    return `trib could not check ${counted(unplaced, 'write')}, since the source did not say to which database they went.`;
+  if (writes === 0)
+    return 'There was no write to these keys, so it is unknown whether your applications will work on a cluster.';
+  if (crossSlot.length + databases.length > 0) return undefined;
+  return `trib saw ${counted(writes, 'write')}, and none that a cluster would refuse. It cannot see reads, such as MGET.`;
 }
 
 /** Says nothing without findings. `when` starts a sentence. */

@@ -6,22 +6,15 @@ import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import { VirtualClock } from '../../core/virtual-clock.ts';
 import { formCluster, type Member } from '../../node/cluster/bus/form.ts';
-import { Access, type Secrets } from '../access.ts';
-import { TestCluster } from '../cluster.ts';
-import type { TestEvent } from '../node.ts';
+import { Access } from '../access.ts';
+import { type ClusterSettings, TestCluster } from '../cluster.ts';
 import { aDuration } from '../options.ts';
 import { startAll, startOnFreePorts } from './free-ports.ts';
-import { Network, settle } from './network.ts';
+import { settle } from './network.ts';
 import { InProcessNode } from './node.ts';
 import type { ServerVersion } from './version.ts';
 
-export interface InProcessOptions {
-  readonly masters: number;
-  /** Per master. */
-  readonly replicas: number;
-  readonly spares: number;
-  readonly config: Readonly<Record<string, string>>;
-  readonly secrets: Secrets;
+export interface InProcessOptions extends ClusterSettings {
   readonly clock: 'system' | 'manual';
   readonly version: ServerVersion | undefined;
 }
@@ -38,13 +31,11 @@ const besideLeapMs = 2500;
 export class InProcessCluster extends TestCluster {
   readonly nodes: readonly InProcessNode[];
   readonly spares: readonly InProcessNode[];
-  readonly events: TestEvent[] = [];
   /** A failover takes one to two seconds. */
   readonly readyTimeoutMs = 15_000;
   readonly access: Access;
   readonly #masters: number;
   readonly #clock: VirtualClock | undefined;
-  readonly #network = new Network();
 
   private constructor(
     { masters, spares, config, secrets, clock, version }: InProcessOptions,
@@ -54,19 +45,10 @@ export class InProcessCluster extends TestCluster {
     this.access = new Access(secrets);
     this.#masters = masters;
     this.#clock = clock === 'manual' ? new VirtualClock(systemClock.nowMs()) : undefined;
+    const common = { config, access: this.access, version, network: this.network };
     const all = ports.map(
-      (port): InProcessNode =>
-        new InProcessNode({
-          port,
-          clusterPort: port + BUS_PORT_OFFSET,
-          config,
-          access: this.access,
-          version,
-          clock: this.#clock ?? systemClock,
-          ports: this.#network.ports,
-          isCutFrom: (other) => this.#network.isCut(port, other.port),
-          report: (event) => this.events.push(event),
-        }),
+      (port) =>
+        new InProcessNode({ ...common, port, clusterPort: port + BUS_PORT_OFFSET, clock: this.#clock }),
     );
     this.nodes = all.slice(0, all.length - spares);
     this.spares = all.slice(all.length - spares);
@@ -119,19 +101,6 @@ export class InProcessCluster extends TestCluster {
       clock.advance(Math.min(stepMs, endMs - clock.nowMs()));
       await this.refresh();
     }
-  }
-
-  disconnect(node: InProcessNode, other: InProcessNode): void {
-    this.#network.disconnect(node, other);
-  }
-
-  /** @internal */
-  reconnect(): void {
-    this.#network.reconnect();
-  }
-
-  clearEvents(): void {
-    this.events.length = 0;
   }
 
   /** @internal */

@@ -1,11 +1,12 @@
 /** Runs one server inside a test process, and simulates its faults. */
+
 import { rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Clock } from '../../core/clock.ts';
+import { type Clock, systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { escaped } from '../../local/password.ts';
-import { tlsDirectives } from '../../local/tls.ts';
+import { listenDirectives } from '../../local/tls.ts';
 import type { BusCore } from '../../node/cluster/bus/bus-core.ts';
 import type { ConfStore } from '../../node/cluster/bus/conf-file.ts';
 import { ConfigError } from '../../node/config/load.ts';
@@ -18,12 +19,12 @@ import {
   type RestartOptions,
   refusals,
   restartOptions,
-  type TestEvent,
   TestNode,
 } from '../node.ts';
 import { aDuration, checkFailure, oneOf } from '../options.ts';
-import { Connections, type PortBook } from './connections.ts';
+import { Connections } from './connections.ts';
 import { Interceptor } from './interceptor.ts';
+import type { Network } from './network.ts';
 import { PausableClock } from './pausable-clock.ts';
 import type { ServerVersion } from './version.ts';
 
@@ -36,11 +37,9 @@ export interface InProcessNodeOptions {
   /** The node itself asks for no password. */
   readonly isOpen?: boolean;
   readonly version?: ServerVersion | undefined;
-  readonly clock: Clock;
-  readonly ports: PortBook<InProcessNode>;
-  /** True while the network between this node and another one is interrupted. */
-  readonly isCutFrom: (other: InProcessNode) => boolean;
-  readonly report: (event: TestEvent) => void;
+  /** Default: the system's. */
+  readonly clock?: Clock | undefined;
+  readonly network: Network;
 }
 
 /** nodes.conf of a node without files. */
@@ -58,7 +57,7 @@ class MemoryConf implements ConfStore {
 export class InProcessNode extends TestNode {
   readonly #options: InProcessNodeOptions;
   readonly #clock: PausableClock;
-  readonly #connections: Connections<InProcessNode>;
+  readonly #connections: Connections<TestNode>;
   readonly #interceptor: Interceptor;
   #conf = new MemoryConf();
   /** Only written by SAVE and BGSAVE. */
@@ -71,19 +70,20 @@ export class InProcessNode extends TestNode {
   /** Use `startCluster` or `startServer`. */
   constructor(options: InProcessNodeOptions) {
     super(options.port, options.access, options.isOpen ? undefined : options.access.credentials);
+    const { port, network, clock = systemClock } = options;
     this.#options = options;
-    this.#clock = new PausableClock(options.clock);
-    this.#connections = new Connections<InProcessNode>(
+    this.#clock = new PausableClock(clock);
+    this.#connections = new Connections<TestNode>(
       this,
-      options.ports,
-      options.clock,
-      (peer) => this.#isPaused || (peer !== undefined && options.isCutFrom(peer)),
+      network.ports,
+      clock,
+      (peer) => this.#isPaused || (peer !== undefined && network.isCut(port, peer.port)),
     );
     this.#interceptor = new Interceptor(
-      (command) => options.report({ node: this, type: 'command', ...command }),
-      (port) => options.ports.callerOf(port, options.port) !== undefined,
+      (command) => network.events.push({ node: this, type: 'command', ...command }),
+      (fromPort) => network.ports.callerOf(fromPort, port) !== undefined,
     );
-    this.#rdbFile = `trib-testing-${process.pid}-${options.port}.rdb`;
+    this.#rdbFile = `trib-testing-${process.pid}-${port}.rdb`;
   }
 
   get isRunning(): boolean {
@@ -137,7 +137,7 @@ export class InProcessNode extends TestNode {
     this.#running = undefined;
     this.#continue();
     await running.close();
-    for (const port of this.#listeningPorts()) this.#options.ports.delete(port);
+    for (const port of this.#listeningPorts()) this.#options.network.ports.delete(port);
   }
 
   async restart(options?: RestartOptions): Promise<void> {
@@ -196,7 +196,7 @@ export class InProcessNode extends TestNode {
   /** @internal The configuration of the node, and `data`, the keys to start with. */
   startOptions(data: Buffer = Buffer.alloc(0)): NodeOptions {
     const { config, clusterPort, version } = this.#options;
-    const { tls } = this.access;
+    const listening = listenDirectives(this.port, this.access.tls?.files);
     const password = config['requirepass'] ?? (this.password && escaped(this.password));
     const ofCluster = clusterPort !== undefined && {
       'cluster-enabled': 'yes',
@@ -207,8 +207,7 @@ export class InProcessNode extends TestNode {
     };
     return {
       config: {
-        port: String(this.port),
-        bind: this.host,
+        ...Object.fromEntries(listening.map(([name, value]) => [name, escaped(value)])),
         save: '',
         dir: tmpdir(),
         dbfilename: this.#rdbFile,
@@ -216,10 +215,6 @@ export class InProcessNode extends TestNode {
         'repl-diskless-sync-delay': '0',
         ...ofCluster,
         ...(password && { requirepass: password, masterauth: password }),
-        ...(tls &&
-          Object.fromEntries(
-            tlsDirectives(this.port, tls.files).map(([name, value]) => [name, escaped(value)]),
-          )),
         ...(version !== undefined && { compatibility: version }),
         ...config,
       },
@@ -230,7 +225,7 @@ export class InProcessNode extends TestNode {
 
   /** @internal */
   async start(data?: Buffer): Promise<void> {
-    const { ports, report } = this.#options;
+    const { ports, events } = this.#options.network;
     this.#running = await startNode({
       ...this.startOptions(data),
       clock: this.#clock,
@@ -240,7 +235,7 @@ export class InProcessNode extends TestNode {
         const follow = parts.replication.follow.bind(parts.replication);
         parts.replication.follow = (master) => {
           if (master === undefined && parts.replication.role === 'replica')
-            report({ node: this, type: 'promoted' });
+            events.push({ node: this, type: 'promoted' });
           follow(master);
         };
       },

@@ -1,10 +1,10 @@
 /** A standalone server inside a test process. */
-import { systemClock } from '../../core/clock.ts';
+
 import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import type { TestEvent } from '../node.ts';
 import { aVersion, checkOptions, sharedChecks } from '../options.ts';
-import { PortBook } from './connections.ts';
 import { startOnFreePorts } from './free-ports.ts';
+import { Network } from './network.ts';
 import { InProcessNode } from './node.ts';
 import type { ServerVersion } from './version.ts';
 
@@ -21,18 +21,9 @@ export class TestServer extends InProcessNode implements AsyncDisposable {
 
   /** Use `startServer`. */
   constructor(port: number, { config = {}, version }: ServerOptions, secrets: Secrets) {
-    const events: TestEvent[] = [];
-    super({
-      port,
-      config,
-      access: new Access(secrets),
-      version,
-      clock: systemClock,
-      ports: new PortBook(),
-      isCutFrom: () => false,
-      report: (event) => events.push(event),
-    });
-    this.events = events;
+    const network = new Network();
+    super({ port, config, access: new Access(secrets), version, network });
+    this.events = network.events;
   }
 
   /** Stops the server and releases its port, timers and files. */

@@ -1,21 +1,16 @@
 /** A test cluster whose nodes are processes: bundled nodes, redis-server or valkey-server. */
-import { defaultClientOptions } from '../../client/node-client.ts';
-import { ClientPool } from '../../client/pool.ts';
+
+import type { ClientPool } from '../../client/pool.ts';
 import { systemClock, type Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { create } from '../../operations/create/run.ts';
-import type { Access, Secrets } from '../access.ts';
-import { TestCluster } from '../cluster.ts';
+import { openPool } from '../../runtime/open-pool.ts';
+import type { Access } from '../access.ts';
+import { type ClusterSettings, TestCluster } from '../cluster.ts';
 import { needsTestProcess, ProcessNode } from './node.ts';
 import { Processes } from './processes.ts';
 
-export interface ProcessOptions {
-  readonly masters: number;
-  /** Per master. */
-  readonly replicas: number;
-  readonly spares: number;
-  readonly config: Readonly<Record<string, string>>;
-  readonly secrets: Secrets;
+export interface ProcessOptions extends ClusterSettings {
   /** Path of a redis-server or valkey-server, or its name on the PATH. Undefined: the bundled node. */
   readonly engine: string | undefined;
 }
@@ -41,10 +36,9 @@ export class ProcessCluster extends TestCluster {
   private constructor(processes: Processes, { spares }: ProcessOptions) {
     super();
     this.access = processes.access;
-    const options = { ...defaultClientOptions, ...this.access.options, connectTimeoutMs, patienceMs: 0 };
     this.#processes = processes;
-    this.#pool = new ClientPool(options, systemClock);
-    const all = processes.ports.map((port) => new ProcessNode(port, processes, this.#pool));
+    this.#pool = openPool(this.access.options, { connectTimeoutMs, patienceMs: 0 });
+    const all = processes.started.map(({ port }) => new ProcessNode(port, processes, this.#pool));
     this.nodes = all.slice(0, all.length - spares);
     this.spares = all.slice(all.length - spares);
     this.#timer = systemClock.every(refreshEveryMs, () => {
@@ -82,23 +76,17 @@ export class ProcessCluster extends TestCluster {
         throw new TribError('failed', 'The nodes were started, but did not become a cluster without errors.');
   }
 
-  get events(): never {
+  override get events(): never {
     return needsTestProcess('The record of commands', 'watch them with MONITOR');
   }
-
-  /** There are none. */
-  clearEvents(): void {}
 
   advance(): never {
     return needsTestProcess('advance()', 'wait, or set short times to live');
   }
 
-  disconnect(): never {
+  override disconnect(): never {
     return needsTestProcess('A partition', 'pause() the nodes');
   }
-
-  /** @internal */
-  reconnect(): void {}
 
   /** @internal */
   async refresh(): Promise<void> {

@@ -1,7 +1,11 @@
 /** A node of a test cluster in a process of its own: the bundled node, redis-server or valkey-server. */
+
 import type { ClientPool } from '../../client/pool.ts';
 import type { NodeView } from '../../cluster/topology.ts';
+import { delay, systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { signalAll } from '../../local/process.ts';
+import type { RunningNode } from '../../local/start.ts';
 import { failover } from '../../operations/failover/run.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -34,8 +38,12 @@ export class ProcessNode extends TestNode {
     this.#pool = pool;
   }
 
+  get #process(): RunningNode {
+    return this.#processes.started.find(({ port }) => port === this.port) as RunningNode;
+  }
+
   get isRunning(): boolean {
-    return this.#processes.isRunning(this.port);
+    return this.#process.ended() === undefined;
   }
 
   get isPaused(): boolean {
@@ -93,13 +101,15 @@ export class ProcessNode extends TestNode {
 
   async kill(): Promise<void> {
     this.#isPaused = false;
-    await this.#processes.kill(this.port);
+    const node = this.#process;
+    signalAll([node], 'SIGKILL');
+    while (node.ended() === undefined) await delay(systemClock, 5);
   }
 
   async restart(options?: RestartOptions): Promise<void> {
     const { data, nodesConf } = restartOptions(options);
     await this.kill();
-    await this.#processes.restart(this.port, data, nodesConf);
+    await this.#processes.restart(this.#process, data, nodesConf);
     await this.refresh();
   }
 
@@ -114,12 +124,12 @@ export class ProcessNode extends TestNode {
 
   pause(): void {
     this.#isPaused = true;
-    this.#processes.signal(this.port, 'SIGSTOP');
+    signalAll([this.#process], 'SIGSTOP');
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#processes.signal(this.port, 'SIGCONT');
+    signalAll([this.#process], 'SIGCONT');
   }
 
   heal(): void {

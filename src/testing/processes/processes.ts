@@ -3,12 +3,11 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { delay, systemClock } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
+import { systemClock } from '../../core/clock.ts';
 import { systemRandom } from '../../core/random.ts';
 import { childEnvironment } from '../../local/child-environment.ts';
 import { packageProgram } from '../../local/engine.ts';
-import { killProcesses, LOG_FILE, signalAll } from '../../local/process.ts';
+import { killProcesses, LOG_FILE } from '../../local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../local/start.ts';
 import { Access, type Secrets } from '../access.ts';
 
@@ -19,7 +18,8 @@ export class Processes {
   readonly access: Access;
   readonly #request: NodeRequest;
   readonly #guard: ChildProcess;
-  readonly #byPort = new Map<number, RunningNode>();
+  /** The latest process of each node. */
+  started: readonly RunningNode[] = [];
 
   private constructor(request: NodeRequest, secrets: Secrets) {
     // In a process group of its own, so that Ctrl-C in the terminal does not end it.
@@ -53,10 +53,9 @@ export class Processes {
     const processes = new Processes({ ...request, dir }, secrets);
     try {
       const all = { ...processes.#request, count, firstPort: 0 };
-      const nodes = await startNodes(all, systemClock, systemRandom, (prepared) =>
+      processes.started = await startNodes(all, systemClock, systemRandom, (prepared) =>
         processes.#guardAll(prepared.slice(-1)),
       );
-      for (const node of nodes) processes.#byPort.set(node.port, node);
       return processes;
     } catch (error) {
       await processes.stop();
@@ -64,27 +63,8 @@ export class Processes {
     }
   }
 
-  get ports(): number[] {
-    return [...this.#byPort.keys()];
-  }
-
-  isRunning(port: number): boolean {
-    return this.#at(port).ended() === undefined;
-  }
-
-  signal(port: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
-    signalAll([this.#at(port)], signal);
-  }
-
-  async kill(port: number): Promise<void> {
-    const node = this.#at(port);
-    signalAll([node], 'SIGKILL');
-    while (node.ended() === undefined) await delay(systemClock, 5);
-  }
-
   /** Restarts a node that has ended, in its folder. */
-  async restart(port: number, withData: boolean, withNodesConf: boolean): Promise<void> {
-    const former = this.#at(port);
+  async restart(former: RunningNode, withData: boolean, withNodesConf: boolean): Promise<void> {
     const dir = join(this.#request.dir, former.dir);
     if (!withNodesConf) rmSync(join(dir, 'nodes.conf'), { force: true });
     if (!withData)
@@ -92,12 +72,12 @@ export class Processes {
         if (!keptFiles.has(name)) rmSync(join(dir, name), { recursive: true });
     await restartNodes(this.#request, [former], systemClock, (nodes) => {
       this.#guardAll(nodes);
-      for (const node of nodes) this.#byPort.set(port, node);
+      this.started = this.started.flatMap((node) => (node === former ? nodes : node));
     });
   }
 
   async stop(): Promise<void> {
-    await killProcesses([...this.#byPort.values()], systemClock);
+    await killProcesses(this.started, systemClock);
     rmSync(this.#request.dir, { recursive: true, force: true });
     this.#guard.stdin?.end();
   }
@@ -105,11 +85,5 @@ export class Processes {
   /** Tells the guard which processes to end with this one. */
   #guardAll(nodes: readonly RunningNode[]): void {
     for (const { pid, startId } of nodes) this.#guard.stdin?.write(`${JSON.stringify({ pid, startId })}\n`);
-  }
-
-  #at(port: number): RunningNode {
-    const node = this.#byPort.get(port);
-    if (node === undefined) throw new TribError('failed', `No node was started on port ${port}.`);
-    return node;
   }
 }

@@ -1,13 +1,12 @@
 /** A master with replicas and Sentinels inside a test process, with simulated faults. */
-import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { MASTER_NAME, sentinelFile } from '../../operations/up/run-group.ts';
 import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import { TestGroup } from '../group.ts';
 import { startAll, startOnFreePorts } from '../in-process/free-ports.ts';
-import { Network, settle } from '../in-process/network.ts';
-import type { InProcessNode, InProcessNodeOptions } from '../in-process/node.ts';
-import type { TestEvent, TestNode } from '../node.ts';
+import { settle } from '../in-process/network.ts';
+import type { InProcessNode } from '../in-process/node.ts';
+import type { TestNode } from '../node.ts';
 import { atLeast, checkOptions, sharedChecks } from '../options.ts';
 import { SentinelNode, WatchedServer } from './nodes.ts';
 
@@ -49,7 +48,6 @@ export class SentinelGroup extends TestGroup {
   /** The master, its replicas and the Sentinels; killed ones too. */
   readonly nodes: readonly InProcessNode[];
   readonly sentinels: readonly TestNode[];
-  readonly events: TestEvent[] = [];
   /** @internal */
   readonly kind = 'group';
   /** @internal */
@@ -58,7 +56,6 @@ export class SentinelGroup extends TestGroup {
   readonly access: Access;
   readonly #servers: readonly WatchedServer[];
   readonly #sentinels: readonly SentinelNode[];
-  readonly #network = new Network();
 
   /** @internal Use `startSentinel`. */
   constructor(
@@ -68,11 +65,11 @@ export class SentinelGroup extends TestGroup {
   ) {
     super();
     this.access = new Access(secrets);
+    const common = { access: this.access, network: this.network };
     const [masterPort = 0, ...others] = ports;
-    const master = new WatchedServer(this.#optionsOf(masterPort, config), undefined);
-    const serverOf = (port: number): WatchedServer =>
-      new WatchedServer(this.#optionsOf(port, config), master);
-    this.#servers = [master, ...others.slice(0, replicas).map(serverOf)];
+    const master = new WatchedServer({ ...common, port: masterPort, config }, undefined);
+    const replicaAt = (port: number): WatchedServer => new WatchedServer({ ...common, port, config }, master);
+    this.#servers = [master, ...others.slice(0, replicas).map(replicaAt)];
     const watching = {
       tls: this.access.tls,
       nodeTimeoutMs: downAfterMs,
@@ -81,21 +78,11 @@ export class SentinelGroup extends TestGroup {
     };
     this.#sentinels = others
       .slice(replicas)
-      .map((port) => new SentinelNode(this.#optionsOf(port, {}), sentinelFile(watching, port, masterPort)));
+      .map(
+        (port) => new SentinelNode({ ...common, port, config: {} }, sentinelFile(watching, port, masterPort)),
+      );
     this.sentinels = this.#sentinels;
     this.nodes = [...this.#servers, ...this.#sentinels];
-  }
-
-  #optionsOf(port: number, config: Readonly<Record<string, string>>): InProcessNodeOptions {
-    return {
-      port,
-      config,
-      access: this.access,
-      clock: systemClock,
-      ports: this.#network.ports,
-      isCutFrom: (other) => this.#network.isCut(port, other.port),
-      report: (event) => this.events.push(event),
-    };
   }
 
   /** Those of the Sentinels: `new Redis({ sentinels: group.addresses, name: group.name })`. */
@@ -123,14 +110,6 @@ export class SentinelGroup extends TestGroup {
     return this.#servers.filter(({ isRunning }) => isRunning);
   }
 
-  disconnect(node: InProcessNode, other: InProcessNode): void {
-    this.#network.disconnect(node, other);
-  }
-
-  clearEvents(): void {
-    this.events.length = 0;
-  }
-
   /** Has the Sentinels promote a replica while the master works. Resolves when all follow the new one. */
   async failover(): Promise<void> {
     const former = this.master;
@@ -152,11 +131,6 @@ export class SentinelGroup extends TestGroup {
     await startAll(this.#sentinels);
     await this.ready();
     this.clearEvents();
-  }
-
-  /** @internal */
-  reconnect(): void {
-    this.#network.reconnect();
   }
 
   /** @internal */

@@ -1,5 +1,5 @@
 /** Lines about a group of Sentinels for pipes: the result of a check, and the table of nodes. */
-import type { Severity } from '../../../core/severity.ts';
+import { counted } from '../../../core/counted.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
 import {
   type Group,
@@ -8,46 +8,38 @@ import {
   type SentinelNode,
   type Server,
   serversOf,
+  type WatchedMaster,
   watchersOf,
 } from '../../../sentinel/group.ts';
 import { follows } from '../../../sentinel/servers.ts';
-import type { Colour, Paint } from '../../style.ts';
+import { labelled } from '../marks.ts';
 import type { Table } from '../table.ts';
-import { counted } from '../terminal/text.ts';
 
-const label: Readonly<Record<Severity, { readonly word: string; readonly colour: Colour }>> = {
-  error: { word: '[ERR]', colour: 'red' },
-  warning: { word: '[WARNING]', colour: 'yellow' },
-  note: { word: '[NOTE]', colour: 'cyan' },
-};
-
-export function groupCheckLines(group: Group, findings: readonly GroupFinding[], paint: Paint): string[] {
+export function groupCheckLines(group: Group, findings: readonly GroupFinding[]): string[] {
   return [
-    paint('bold', `>>> Checking the Sentinels (using ${nameOf({ address: group.seed })})`),
-    ...group.masters.map(({ name, master, replicas }) => {
-      const watchers = watchersOf(group, name);
-      const quorum = latestView(watchers)?.quorum ?? 0;
-      return `${name}: ${nameOf(master)}, ${counted(replicas.length, 'replica')}, ${counted(watchers.length, 'Sentinel')}, quorum ${quorum}`;
+    `>>> Checking the Sentinels (using ${nameOf({ address: group.seed })})`,
+    ...group.masters.map((watched) => {
+      const quorum = latestView(watchersOf(group, watched.name))?.quorum ?? 0;
+      return `${masterSummary(group, watched)}, quorum ${quorum}`;
     }),
     ...findings.flatMap(({ severity, message, cure }) => [
-      paint(label[severity].colour, `${label[severity].word} ${message}`),
+      labelled(severity, message),
       ...(cure === undefined || severity === 'note' ? [] : [`  ${cure}`]),
     ]),
     ...(findings.some(({ severity }) => severity !== 'note')
       ? []
-      : [paint('green', '[OK] The Sentinels agree, and can replace a master that fails.')]),
+      : ['[OK] The Sentinels agree, and can replace a master that fails.']),
   ];
 }
 
-export interface GroupRow {
-  readonly address: string;
-  readonly role: string;
-  readonly master: string;
-  readonly keys: string;
-  readonly priority: string;
-  readonly state: string;
-  readonly version: string;
+/** "mymaster: 127.0.0.1:6379, 2 replicas, 3 Sentinels" */
+export function masterSummary(group: Group, { name, master, replicas }: WatchedMaster): string {
+  return `${name}: ${nameOf(master)}, ${counted(replicas.length, 'replica')}, ${counted(watchersOf(group, name).length, 'Sentinel')}`;
 }
+
+const head = ['address', 'role', 'master', 'keys', 'priority', 'state', 'version'] as const;
+
+type GroupRow = Record<(typeof head)[number], string>;
 
 /** Each master with its replicas, then the Sentinels. */
 export function groupRows(group: Group): GroupRow[] {
@@ -90,6 +82,5 @@ function sentinelState({ view }: SentinelNode): string {
 }
 
 export function groupTable(group: Group): Table {
-  const head = ['address', 'role', 'master', 'keys', 'priority', 'state', 'version'] as const;
   return { head, rows: groupRows(group).map((row) => head.map((name) => row[name])) };
 }

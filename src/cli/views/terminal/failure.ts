@@ -1,11 +1,11 @@
 /** Formats a failure for a terminal: the message, followed by the hint. */
-import type { Failure } from '../../report-error.ts';
+import type { ErrorCode } from '../../../core/errors.ts';
 import { paintFor, signsFor } from '../../style.ts';
 import { paragraph } from './text.ts';
 
 const usualWidth = 80;
 
-export function failureLines({ code, message, hint = '' }: Failure): string[] {
+export function failureLines(code: ErrorCode, message: string, hint = ''): string[] {
   const { env, argv, stderr } = process;
   const session = {
     paint: paintFor(true, !argv.includes('--no-color'), env),

@@ -1,13 +1,14 @@
 /** Shows a group of Sentinels on a terminal: its problems, its nodes, and a summary. */
+
+import { counted } from '../../../core/counted.ts';
 import type { GroupFinding } from '../../../sentinel/finding.ts';
-import { type Group, nameOf, watchersOf } from '../../../sentinel/group.ts';
+import type { Group } from '../../../sentinel/group.ts';
 import type { Session } from '../../session.ts';
-import { groupRows } from '../group/lines.ts';
+import { groupRows, masterSummary } from '../group/lines.ts';
 import { columns } from './columns.ts';
 import { spaced, verdict } from './health.ts';
 import { stateColour } from './nodes.ts';
 import type { Problem } from './problems.ts';
-import { counted } from './text.ts';
 
 /** Output of `trib check`. */
 export function groupCheckLines(group: Group, findings: readonly GroupFinding[], session: Session): string[] {
@@ -17,7 +18,7 @@ export function groupCheckLines(group: Group, findings: readonly GroupFinding[],
     remedies: cure === undefined ? [] : [cure],
   }));
   return [
-    ...(problems.length === 0 ? [] : [...spaced(problems, session), '']),
+    ...spaced(problems, session),
     verdict(problems, 'The Sentinels agree, and can replace a master that fails', session),
     ...summaryLines(group).map((line) => session.paint('dim', `  ${line}`)),
   ];
@@ -59,12 +60,8 @@ export function groupColumns(
 
 /** "mymaster: 127.0.0.1:6379, 2 replicas, 3 Sentinels, 1200 keys" */
 function summaryLines(group: Group): string[] {
-  return group.masters.map(({ name, master, replicas }) =>
-    [
-      `${name}: ${nameOf(master)}`,
-      counted(replicas.length, 'replica'),
-      counted(watchersOf(group, name).length, 'Sentinel'),
-      ...(master.view === undefined ? [] : [counted(master.view.keyCount, 'key')]),
-    ].join(', '),
-  );
+  return group.masters.map((watched) => {
+    const { view } = watched.master;
+    return `${masterSummary(group, watched)}${view === undefined ? '' : `, ${counted(view.keyCount, 'key')}`}`;
+  });
 }

@@ -4,30 +4,23 @@ import { totalKeys } from '../../../cluster/copies.ts';
 import type { Finding } from '../../../cluster/finding.ts';
 import { countServedSlots, describeImpact } from '../../../cluster/impact.ts';
 import { mastersOf, type Topology } from '../../../cluster/topology.ts';
+import { counted } from '../../../core/counted.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import type { Session } from '../../session.ts';
+import { markColours, marked } from '../marks.ts';
 import { type Look, type Problem, problemLines, problemsOf } from './problems.ts';
-import { counted } from './text.ts';
 
 export function checkLines(look: Look, session: Session): string[] {
-  const { topology, findings } = look;
+  const { topology, findings, moves } = look;
   const problems = problemsOf(look);
-  const isAlone = findings.some(({ kind }) => kind === 'not-in-cluster');
   const impact = describeImpact(topology, findings);
-  return [
+  const lines = [
     ...(impact === undefined ? [] : [session.paint('bold', impact), '']),
-    ...(problems.length === 0 ? [] : [...spaced(problems, session), '']),
-    ...(isAlone
-      ? []
-      : [
-          verdict(
-            problems,
-            `The cluster is healthy${look.moves.length > 0 ? '; slots are moving' : ''}`,
-            session,
-          ),
-          session.paint('dim', `  ${summary(topology)}`),
-        ]),
+    ...spaced(problems, session),
   ];
+  if (findings.some(({ kind }) => kind === 'not-in-cluster')) return lines;
+  const healthy = `The cluster is healthy${moves.length > 0 ? '; slots are moving' : ''}`;
+  return [...lines, verdict(problems, healthy, session), session.paint('dim', `  ${summary(topology)}`)];
 }
 
 /** Errors and warnings, except those that resolve themselves right after a change. */
@@ -39,24 +32,18 @@ export function remainingLines(look: Look, session: Session, withRemedies: boole
   return problemLines(problemsOf({ ...look, findings: lasting }), session, withRemedies);
 }
 
-/** Separates the problems with empty lines. */
+/** An empty line follows each problem. */
 export function spaced(problems: readonly Problem[], session: Session): string[] {
-  return problems.flatMap((problem, index) => [
-    ...(index === 0 ? [] : ['']),
-    ...problemLines([problem], session),
-  ]);
+  return problems.flatMap((problem) => [...problemLines([problem], session), '']);
 }
 
 /** `healthy`: the result without errors and warnings. */
-export function verdict(problems: readonly Problem[], healthy: string, { paint, signs }: Session): string {
-  const count = (severity: Problem['severity']): number =>
-    problems.filter((problem) => problem.severity === severity).length;
-  const [errors, warnings] = [count('error'), count('warning')];
-  const parts = [
-    ...(errors === 0 ? [] : [paint('red', counted(errors, 'error'))]),
-    ...(warnings === 0 ? [] : [paint('yellow', counted(warnings, 'warning'))]),
-  ];
-  return parts.length === 0 ? `${paint('green', signs.done)} ${healthy}` : parts.join(', ');
+export function verdict(problems: readonly Problem[], healthy: string, session: Session): string {
+  const parts = (['error', 'warning'] as const).flatMap((severity) => {
+    const { length } = problems.filter((problem) => problem.severity === severity);
+    return length === 0 ? [] : session.paint(markColours[severity], counted(length, severity));
+  });
+  return parts.length === 0 ? marked('done', healthy, session) : parts.join(', ');
 }
 
 /** "3 masters, 3 replicas, 16384 slots, 1200 keys" */

@@ -1,4 +1,5 @@
 /** Lists the nodes on a terminal, with replicas below their master, and a summary of the cluster. */
+
 import { describeMigration, migrationsIn } from '../../../cluster/migrations.ts';
 import {
   type ClusterNode,
@@ -8,19 +9,20 @@ import {
   type Topology,
 } from '../../../cluster/topology.ts';
 import { shortVersion } from '../../../cluster/versions.ts';
+import { formatAddress } from '../../../protocol/text/addresses.ts';
 import { nameOfServer } from '../../../protocol/text/server-replies.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
 import { byMaster, stateOf } from '../node-table.ts';
-import { type Column, columns } from './columns.ts';
+import { columns } from './columns.ts';
 import { summary } from './health.ts';
 import { notice, shortRanges } from './text.ts';
 
-/** `more`: additional columns. */
+/** `pidOf`: for an additional column with the process ID of an address. */
 export function nodeLines(
   topology: Topology,
   session: Session,
-  more: readonly (Omit<Column, 'cells'> & { readonly cellOf: (node: ClusterNode) => string })[] = [],
+  pidOf: (address: string) => string = () => '',
 ): string[] {
   const nodes = byMaster(topology);
   const isReplica = ({ masterId }: ClusterNode): boolean => masterId !== undefined;
@@ -40,7 +42,7 @@ export function nodeLines(
       },
       { head: 'keys', cells: cells(({ view }) => String(view?.keyCount ?? '')), align: 'right' },
       { head: 'state', cells: cells(stateOf), colour: stateColour },
-      ...more.map(({ cellOf, ...column }) => ({ ...column, cells: cells(cellOf) })),
+      { head: 'pid', cells: cells(({ address }) => pidOf(formatAddress(address))), align: 'right' },
       { head: 'ranges', cells: cells(({ slots }) => shortRanges(slots, 2)), spare: 1 },
       {
         head: 'version',

@@ -1,11 +1,12 @@
 /** Shows a plan on a terminal: a heading, followed by the changes in aligned columns. */
 
 import { countSlots } from '../../../cluster/topology.ts';
+import { counted } from '../../../core/counted.ts';
 import { describeStep, nameOfRef, type Plan, type Step } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
 import type { Preview } from '../output.ts';
 import { columns } from './columns.ts';
-import { capital, counted, notice, paragraph } from './text.ts';
+import { capital, notice, paragraph } from './text.ts';
 
 /** Steps that only prepare others or wait. Hidden, since they need no decision. */
 const quietSteps: ReadonlySet<Step['kind']> = new Set<Step['kind']>([

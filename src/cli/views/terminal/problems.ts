@@ -13,14 +13,15 @@ import {
   nodeById,
   type Topology,
 } from '../../../cluster/topology.ts';
+import { groupBy } from '../../../core/collections.ts';
+import { counted } from '../../../core/counted.ts';
 import type { Severity } from '../../../core/severity.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
 import type { RunningJob } from '../../../runtime/jobs/messages.ts';
 import type { MovingSlots } from '../../../runtime/jobs/moving-slots.ts';
-import type { Session } from '../../session.ts';
 import { adviceOf, rootFindings } from '../advice.ts';
-import { counted, notice, paragraph, shortRanges } from './text.ts';
+import { notice, paragraph, type Style, shortRanges } from './text.ts';
 
 export interface Problem {
   readonly severity: Severity;
@@ -54,9 +55,11 @@ export function problemsOf(look: Look): Problem[] {
     disagreement: () => moving.size > 0,
   };
   const shown = rootFindings(findings).filter((finding) => isOfMoves[finding.kind]?.(finding) !== true);
+  // Findings of the same kind with the same remedies are one problem.
+  const groups = groupBy(shown, ({ kind, cure, message }) => `${kind} ${cure ?? message}`);
   const problems = [
     ...movingProblems(moves),
-    ...groups(shown).flatMap((group) =>
+    ...[...groups.values()].flatMap((group) =>
       group[0].kind === 'open-slots'
         ? openProblems(open, look, adviceOf(group[0]))
         : problemOf(group, topology),
@@ -67,37 +70,19 @@ export function problemsOf(look: Look): Problem[] {
 }
 
 /** `withRemedies`: false if the repairs are about to run. */
-export function problemLines(
-  problems: readonly Problem[],
-  session: Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>,
-  withRemedies = true,
-): string[] {
+export function problemLines(problems: readonly Problem[], session: Style, withRemedies = true): string[] {
   const { paint, signs } = session;
-  return problems.flatMap(({ severity, lines: [headline = '', ...details], remedies = [] }) => {
-    return [
-      ...notice(severity, headline, session),
-      ...details.flatMap((detail) => paragraph(detail, session, { indent: 2 })),
-      ...(withRemedies ? remedies : []).flatMap((remedy) =>
-        paragraph(remedy, session, { indent: 2, sign: paint('dim', signs.arrow) }),
-      ),
-    ];
-  });
+  return problems.flatMap(({ severity, lines: [headline = '', ...details], remedies = [] }) => [
+    ...notice(severity, headline, session),
+    ...details.flatMap((detail) => paragraph(detail, session, { indent: 2 })),
+    ...(withRemedies ? remedies : []).flatMap((remedy) =>
+      paragraph(remedy, session, { indent: 2, sign: paint('dim', signs.arrow) }),
+    ),
+  ]);
 }
 
 function isAt(node: ClusterNode | undefined, address: Address): boolean {
   return node !== undefined && sameAddress(node.address, address);
-}
-
-/** Groups findings of the same kind with the same remedies. */
-function groups(findings: readonly Finding[]): (readonly [Finding, ...Finding[]])[] {
-  const found = new Map<string, [Finding, ...Finding[]]>();
-  for (const finding of findings) {
-    const key = `${finding.kind} ${finding.cure ?? finding.message}`;
-    const group = found.get(key);
-    if (group === undefined) found.set(key, [finding]);
-    else group.push(finding);
-  }
-  return [...found.values()];
 }
 
 function problemOf(group: readonly [Finding, ...Finding[]], topology: Topology): Problem {

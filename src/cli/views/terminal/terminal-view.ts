@@ -8,8 +8,9 @@ import type { Topology } from '../../../cluster/topology.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Finished, TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
+import { marked } from '../marks.ts';
 import type { Output, Settled } from '../output.ts';
-import type { View } from '../view.ts';
+import { linesFor, type View } from '../output.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
 import { planLines, stepText } from './plans.ts';
@@ -73,7 +74,7 @@ export class TerminalView implements View {
         break;
       default:
         this.#print(
-          this.#output.terminal?.event?.(event, this.#session) ?? reportLines(event, this.#session),
+          linesFor(event, this.#output.terminal?.on, this.#session) ?? reportLines(event, this.#session),
         );
     }
   }
@@ -108,10 +109,7 @@ export class TerminalView implements View {
     if (event.outcome !== 'done' || event.unchanged) return;
     const changed = this.#plan === undefined || this.#plan.steps.length > 0;
     const ending = changed ? endingOf(this.#output, event, this.#plan, this.#settled) : undefined;
-    if (ending !== undefined) {
-      const sign = event.ok ? paint('green', signs.done) : paint('yellow', signs.warning);
-      this.#print([`${sign} ${ending}`]);
-    }
+    if (ending !== undefined) this.#print([marked(event.ok ? 'done' : 'warning', ending, this.#session)]);
     this.#print(this.#remaining(true));
   }
 

@@ -1,9 +1,9 @@
-/** Formats text for a terminal: wrapped paragraphs with unbroken command lines, counts, ranges and durations. */
+/** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
+
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
-
-export { counted } from '../../../core/counted.ts';
+import { type Mark, paintedSign } from '../marks.ts';
 
 export interface Paragraph {
   /** Painted sign before the first line. Further lines are indented to match. */
@@ -34,12 +34,8 @@ export function paragraph(
       [line, length] = ['', 0];
     }
     isSentenceOver = command !== undefined && tail === '.';
-    const painted =
-      command !== undefined
-        ? session.paint('cyan', shown)
-        : colour === undefined
-          ? shown
-          : session.paint(colour, shown);
+    const shownIn = command === undefined ? colour : 'cyan';
+    const painted = shownIn === undefined ? shown : session.paint(shownIn, shown);
     line += (length > 0 ? ' ' : '') + painted;
     length += (length > 0 ? 1 : 0) + shown.length;
   }
@@ -49,13 +45,11 @@ export function paragraph(
   );
 }
 
-type Style = Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>;
-
-const signColours = { done: 'green', note: 'cyan', warning: 'yellow', error: 'red' } as const;
+export type Style = Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>;
 
 /** A paragraph that begins with the sign of its kind. */
-export function notice(kind: keyof typeof signColours, text: string, session: Style, indent = 0): string[] {
-  return paragraph(text, session, { sign: session.paint(signColours[kind], session.signs[kind]), indent });
+export function notice(kind: Mark, text: string, session: Style, indent = 0): string[] {
+  return paragraph(text, session, { sign: paintedSign(kind, session), indent });
 }
 
 /** Adds the connection flags of this run to a trib command. */

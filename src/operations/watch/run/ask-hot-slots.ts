@@ -6,7 +6,6 @@
 import { ifFailed } from '../../../client/command.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { type ClusterNode, slotHolders, slotOwners, type Topology } from '../../../cluster/topology.ts';
-import type { Clock } from '../../../core/clock.ts';
 import type { SlotCounters } from '../../../protocol/text/slot-stats.ts';
 import { growth, readCounters } from '../../../survey/slot-load.ts';
 import type { HotSlot } from './sample.ts';
@@ -24,28 +23,22 @@ interface Reading {
 
 export class HotSlotReader {
   readonly #pool: ClientPool;
-  readonly #clock: Clock;
   /** The last reading of each slot. */
   readonly #readings = new Map<number, Reading>();
   #readingsOfAll = 0;
   #nextAllMs = 0;
   #nextMs = 0;
-  #hottest: readonly HotSlot[] | undefined;
+  /** Hottest first; undefined before the second reading, and if no master counts the load of its slots. */
+  hottest: readonly HotSlot[] | undefined;
   /** The hottest slots of the last complete reading. */
   #followed: readonly number[] = [];
 
-  constructor(pool: ClientPool, clock: Clock) {
+  constructor(pool: ClientPool) {
     this.#pool = pool;
-    this.#clock = clock;
-  }
-
-  /** Hottest first; undefined before the second reading, and if no master counts the load of its slots. */
-  get hottest(): readonly HotSlot[] | undefined {
-    return this.#hottest;
   }
 
   async ask(topology: Topology): Promise<void> {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.#pool.clock.monotonicMs();
     if (nowMs >= this.#nextAllMs) {
       this.#nextAllMs = nowMs + (this.#readingsOfAll === 0 ? secondAfterMs : allEveryMs);
       this.#nextMs = nowMs + hottestEveryMs;
@@ -53,12 +46,12 @@ export class HotSlotReader {
       const isFirst = this.#readingsOfAll++ === 0;
       if (this.#readings.size === 0) this.#nextAllMs = nowMs + allEveryMs;
       else if (!isFirst) {
-        this.#hottest = hottestOf(loads.flat());
-        this.#followed = this.#hottest.map(({ slot }) => slot);
+        this.hottest = hottestOf(loads.flat());
+        this.#followed = this.hottest.map(({ slot }) => slot);
       }
       return;
     }
-    if (this.#hottest === undefined || nowMs < this.#nextMs) return;
+    if (this.hottest === undefined || nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + hottestEveryMs;
     const owners = slotOwners(topology);
     const loads = await Promise.all(
@@ -67,7 +60,7 @@ export class HotSlotReader {
         return owner === undefined ? [] : this.#read(owner, [{ first: slot, last: slot }]);
       }),
     );
-    this.#hottest = hottestOf(loads.flat());
+    this.hottest = hottestOf(loads.flat());
   }
 
   /** Load since the last reading; empty if the master does not answer or has no counters. */
@@ -76,7 +69,7 @@ export class HotSlotReader {
     if (view === undefined) return [];
     const counters = await readCounters(this.#pool.at(node), ranges).catch(ifFailed(undefined));
     if (counters === undefined || 'why' in counters) return [];
-    const atMs = this.#clock.monotonicMs();
+    const atMs = this.#pool.clock.monotonicMs();
     return [...counters].map(([slot, now]) => {
       const before = this.#readings.get(slot);
       this.#readings.set(slot, { atMs, counters: now });

@@ -3,36 +3,41 @@
  * server about half the time of a full INFO.
  */
 import { type Command, ReplyError, refusal } from '../../../client/command.ts';
-import type { NodeClient } from '../../../client/node-client.ts';
-import type { Clock } from '../../../core/clock.ts';
+import type { Peer } from '../../../client/peer.ts';
+import type { ClientPool } from '../../../client/pool.ts';
 import { messageOf } from '../../../core/errors.ts';
 import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../../../protocol/text/info.ts';
 import { hasTrait } from '../../../protocol/text/releases.ts';
-import type { ServerVersion } from '../../../protocol/text/server-replies.ts';
+import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import type { DataSize, NoPulse, Pulse } from './sample.ts';
 
 const pulseSections = ['stats', 'replication'];
 const sizeSections = ['keyspace', 'memory'];
 
-export interface NodeAnswer {
+/** Reply timeout of a node. */
+export const answerMs = 2000;
+
+/** `view`: from the last survey. */
+export interface Asked extends Peer {
+  readonly view: Parameters<typeof versionFrom>[0] | undefined;
+}
+
+interface NodeAnswer {
   readonly pulse: Pulse | NoPulse;
   readonly size: DataSize | undefined;
 }
 
-/** `version`: server version from the last survey. Never throws: a node that does not answer is a valid result. */
-export async function askNode(
-  client: NodeClient,
-  clock: Clock,
-  timeoutMs: number,
-  { version, withSize }: { readonly version: ServerVersion | undefined; readonly withSize: boolean },
-): Promise<NodeAnswer> {
+/** Never throws: a node that does not answer is a valid result. */
+export async function askNode(pool: ClientPool, node: Asked, withSize: boolean): Promise<NodeAnswer> {
+  const { clock } = pool;
+  const client = pool.at(node);
   const sections = withSize ? [...pulseSections, ...sizeSections] : pulseSections;
   const questions: readonly Command[] =
-    version !== undefined && hasTrait(version, 'info-sections')
+    node.view !== undefined && hasTrait(versionFrom(node.view), 'info-sections')
       ? [['INFO', ...sections]]
       : sections.map((section) => ['INFO', section]);
   try {
-    const replies = await client.pipeline(questions, { timeoutMs });
+    const replies = await client.pipeline(questions, { timeoutMs: answerMs });
     const texts = replies.map((reply, index) => {
       if (reply instanceof ReplyError) throw refusal(client.address, questions[index] ?? [], reply);
       return String(reply);

@@ -1,13 +1,14 @@
 /**
  * Detects events between two states of a watch: failovers, nodes that stop or start answering, moves of slots. Pure.
  */
-import { nameOfId, type Topology } from '../../../cluster/topology.ts';
+
+import { nameOfId, nodeById, type Topology } from '../../../cluster/topology.ts';
+import { counted } from '../../../core/counted.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import { nameOf } from '../../../sentinel/group.ts';
+import type { RunningJob } from '../../../runtime/jobs/messages.ts';
+import { type Group, nameOf } from '../../../sentinel/group.ts';
 import type { EndedMove, MoveState } from './moves.ts';
 import type { NodeState } from './node-states.ts';
-import type { Sample } from './sample.ts';
-import type { WatchState } from './state.ts';
 
 type ChangeKind =
   | 'promoted'
@@ -32,60 +33,59 @@ export interface LoggedEvent {
   readonly nodes: readonly string[];
 }
 
-export function changesBetween(
-  before: WatchState,
-  nodes: readonly NodeState[],
-  moves: readonly MoveState[],
-  ended: readonly EndedMove[],
-  sample: Sample,
-): LoggedEvent[] {
+/** The part of a state in which changes are found. */
+export interface Observed {
+  readonly unixMs: number;
+  readonly topology: Topology;
+  /** Present for a group of Sentinels. */
+  readonly group?: Group | undefined;
+  /** Each master before its replicas, in a stable order. */
+  readonly nodes: readonly NodeState[];
+  /** trib processes that change the cluster, oldest first. */
+  readonly jobs: readonly RunningJob[];
+  readonly moves: readonly MoveState[];
+}
+
+type Log = (kind: ChangeKind, message: string, ...ids: readonly string[]) => void;
+
+export function changesBetween(before: Observed, now: Observed, ended: readonly EndedMove[]): LoggedEvent[] {
   const events: LoggedEvent[] = [];
-  const log = (kind: ChangeKind, message: string, ...ids: readonly string[]): void => {
-    events.push({ unixMs: sample.unixMs, kind, message, nodes: ids });
-  };
-  const name = (id: string): string => nameIn(id, sample.topology, before.topology);
-  const whole = sample.group === undefined ? 'cluster' : 'group';
+  const log: Log = (kind, message, ...nodes) => events.push({ unixMs: now.unixMs, kind, message, nodes });
+  // A node that has left is only in the earlier topology.
+  const name = (id: string): string =>
+    nameOfId(nodeById(now.topology, id) ? now.topology : before.topology, id);
+  const whole = now.group === undefined ? 'cluster' : 'group';
   const former = new Map(before.nodes.map((node) => [node.id, node]));
-  for (const node of nodes) {
+  for (const node of now.nodes) {
     const was = former.get(node.id);
     if (was === undefined) log('joined', `${name(node.id)} joined the ${whole}.`, node.id);
     else logNode(was, node, name, log);
   }
-  for (const { id } of before.nodes)
-    if (!nodes.some((node) => node.id === id)) log('left', `${name(id)} left the ${whole}.`, id);
-  logSentinels(before, sample, log);
-  for (const { id, operation, host, pid } of sample.jobs)
-    if (!before.jobs.some((job) => job.id === id))
-      log('job-started', `trib ${operation} runs on ${host} (process ${pid}).`);
-  for (const { id, operation, host } of before.jobs)
-    if (!sample.jobs.some((job) => job.id === id))
-      log('job-ended', `trib ${operation} on ${host} has ended.`);
-  for (const { sourceId, targetId } of moves) {
-    const isNew = !before.moves.some((move) => move.sourceId === sourceId && move.targetId === targetId);
-    if (isNew)
-      log(
-        'move-started',
-        `Slots are moving from ${name(sourceId)} to ${name(targetId)}.`,
-        sourceId,
-        targetId,
-      );
-  }
-  for (const { sourceId, targetId, slotsMoved } of ended) {
-    const slots = slotsMoved === 1 ? '1 slot' : `${slotsMoved} slots`;
-    log('move-ended', `${slots} moved from ${name(sourceId)} to ${name(targetId)}.`, sourceId, targetId);
-  }
-  const [refused, refuses] = [refusesClients(before.topology), refusesClients(sample.topology)];
+  for (const { id } of onlyIn(before.nodes, now.nodes)) log('left', `${name(id)} left the ${whole}.`, id);
+  logSentinels(before, now, log);
+  for (const { operation, host, pid } of onlyIn(now.jobs, before.jobs))
+    log('job-started', `trib ${operation} runs on ${host} (process ${pid}).`);
+  for (const { operation, host } of onlyIn(before.jobs, now.jobs))
+    log('job-ended', `trib ${operation} on ${host} has ended.`);
+  const logMove = (kind: ChangeKind, what: string, { sourceId, targetId }: EndedMove): void =>
+    log(kind, `${what} from ${name(sourceId)} to ${name(targetId)}.`, sourceId, targetId);
+  for (const move of now.moves)
+    if (
+      !before.moves.some(({ sourceId, targetId }) => move.sourceId === sourceId && move.targetId === targetId)
+    )
+      logMove('move-started', 'Slots are moving', move);
+  for (const move of ended) logMove('move-ended', `${counted(move.slotsMoved, 'slot')} moved`, move);
+  const [refused, refuses] = [refusesClients(before.topology), refusesClients(now.topology)];
   if (!refused && refuses) log('not-serving', 'Nodes refuse clients: the cluster is down (CLUSTERDOWN).');
   if (refused && !refuses) log('serving', 'The cluster serves clients again.');
   return events;
 }
 
-function logNode(
-  was: NodeState,
-  node: NodeState,
-  name: (id: string) => string,
-  log: (kind: ChangeKind, message: string, ...ids: readonly string[]) => void,
-): void {
+function onlyIn<T extends { readonly id: string }>(these: readonly T[], others: readonly T[]): T[] {
+  return these.filter(({ id }) => !others.some((other) => other.id === id));
+}
+
+function logNode(was: NodeState, node: NodeState, name: (id: string) => string, log: Log): void {
   const own = formatAddress(node.address);
   if (was.role === 'replica' && node.role === 'master') {
     const { masterId } = was;
@@ -103,11 +103,7 @@ function logNode(
     log('answers', `${own} answers again.`, node.id);
 }
 
-function logSentinels(
-  before: WatchState,
-  { group }: Sample,
-  log: (kind: ChangeKind, message: string, ...ids: readonly string[]) => void,
-): void {
+function logSentinels(before: Observed, { group }: Observed, log: Log): void {
   for (const sentinel of group?.sentinels ?? []) {
     const was = before.group?.sentinels.find(({ id }) => id === sentinel.id);
     const name = nameOf(sentinel);
@@ -121,9 +117,4 @@ function logSentinels(
 
 function refusesClients({ nodes }: Topology): boolean {
   return nodes.some(({ view }) => view?.state === 'fail');
-}
-
-/** A node that has left is only in the earlier topology. */
-function nameIn(id: string, now: Topology, before: Topology): string {
-  return nameOfId(now.nodes.some((node) => node.id === id) ? now : before, id);
 }

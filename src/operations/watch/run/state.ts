@@ -1,24 +1,12 @@
 /** Derives the state that a watch shows from samples: rates, lags, moves, and a log of events. Pure. */
 import { isOfTemporarySetting } from '../../../cluster/drift.ts';
-import type { Topology } from '../../../cluster/topology.ts';
-import type { RunningJob } from '../../../runtime/jobs/messages.ts';
-import type { Group } from '../../../sentinel/group.ts';
-import { changesBetween, type LoggedEvent } from './changes.ts';
+import { changesBetween, type LoggedEvent, type Observed } from './changes.ts';
 import { type MoveLog, type MoveState, nextMoves } from './moves.ts';
-import { type NodeState, nodeStates } from './node-states.ts';
+import { nodeStates } from './node-states.ts';
 import type { HotSlot, Sample } from './sample.ts';
 
-export interface WatchState {
+export interface WatchState extends Observed {
   readonly atMs: number;
-  readonly unixMs: number;
-  readonly topology: Topology;
-  /** Present for a group of Sentinels. */
-  readonly group?: Group | undefined;
-  /** Each master before its replicas, in a stable order. */
-  readonly nodes: readonly NodeState[];
-  /** trib processes that change the cluster, oldest first. */
-  readonly jobs: readonly RunningJob[];
-  readonly moves: readonly MoveState[];
   readonly findings: Sample['findings'];
   /** Oldest first. */
   readonly events: readonly LoggedEvent[];
@@ -43,15 +31,11 @@ function isPartOfMove(
 export function nextState(before: WatchState | undefined, sample: Sample): WatchState {
   const nodes = nodeStates(before?.nodes ?? [], sample);
   const { moves, log, ended } = nextMoves(before?.moveLog, sample);
-  const happened = before === undefined ? [] : changesBetween(before, nodes, moves, ended, sample);
+  const { atMs, unixMs, topology, group, jobs } = sample;
+  const now = { atMs, unixMs, topology, group, nodes, jobs, moves };
+  const happened = before === undefined ? [] : changesBetween(before, now, ended);
   return {
-    atMs: sample.atMs,
-    unixMs: sample.unixMs,
-    topology: sample.topology,
-    group: sample.group,
-    nodes,
-    jobs: sample.jobs,
-    moves,
+    ...now,
     findings: sample.findings.filter((finding) => !isPartOfMove(finding, moves, sample)),
     events: [...(before?.events ?? []), ...happened].slice(-maxEvents),
     hotSlots: sample.hotSlots,

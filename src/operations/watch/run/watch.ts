@@ -3,16 +3,16 @@
  * few values every time, and the others after a change or a while, so that a watch costs a node less than one INFO per
  * second.
  */
+
 import type { ClientPool } from '../../../client/pool.ts';
 import type { Finding, FindingKind } from '../../../cluster/finding.ts';
 import { findProblems, hasErrors } from '../../../cluster/health.ts';
 import { openSlotsIn } from '../../../cluster/open-slots.ts';
-import { type ClusterNode, hasAddress, mastersOf, type Topology } from '../../../cluster/topology.ts';
-import { type Clock, delay } from '../../../core/clock.ts';
+import { hasAddress, mastersOf, type Topology } from '../../../cluster/topology.ts';
+import { delay } from '../../../core/clock.ts';
 import { messageOf } from '../../../core/errors.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../../protocol/text/addresses.ts';
-import { versionFrom } from '../../../protocol/text/server-replies.ts';
 import type { RunningJob } from '../../../runtime/jobs/messages.ts';
 import { movingSlots } from '../../../runtime/jobs/moving-slots.ts';
 import { runningJobs } from '../../../runtime/jobs/running-jobs.ts';
@@ -25,9 +25,10 @@ import { checkedParts } from '../../check/run.ts';
 import { confirmedFindings } from '../../check/run-findings.ts';
 import { HotSlotReader } from './ask-hot-slots.ts';
 import { askOpenSlots, MigrationReader, refresh } from './ask-moves.ts';
-import { askNode } from './ask-node.ts';
+import { answerMs } from './ask-node.ts';
 import { GroupWatcher } from './group-watcher.ts';
-import { type DataSize, isPulse, type NoPulse, type OpenSlotKeys, type Pulse } from './sample.ts';
+import { Pulses } from './pulses.ts';
+import type { OpenSlotKeys } from './sample.ts';
 import { nextState, type WatchState } from './state.ts';
 
 export interface WatchOptions extends SeededOptions {
@@ -37,16 +38,10 @@ export interface WatchOptions extends SeededOptions {
   readonly checksFirst?: boolean;
 }
 
-/** Reply timeout of a node. */
-const answerMs = 2000;
-/** Longest wait for replies in one round, so that a slow node does not delay the state. */
-const longestRoundMs = 400;
-const sizeEveryMs = 4000;
 const movesEveryMs = 2000;
 const jobsEveryMs = 2000;
 /** Interval of surveys: normally, with errors, and for a while after a node changed its role or stopped answering. */
 const surveyEveryMs = { atRest: 15_000, withErrors: 5000, changing: 1000 } as const;
-const changingForMs = 15_000;
 /** Number of nodes above which surveys become less frequent. */
 const largeCluster = 50;
 
@@ -63,12 +58,12 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
     options.signal?.addEventListener('abort', () => resolve(), { once: true });
   });
   try {
-    let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, clock, options);
+    let watcher: Pick<Watcher, 'survey' | 'round' | 'next'> = new Watcher(pool, options);
     try {
       await Promise.race([watcher.survey(), aborted]);
     } catch (error) {
       if (!(error instanceof IsSentinel)) throw error;
-      watcher = new GroupWatcher(pool, clock, options.seeds, options.checksFirst);
+      watcher = new GroupWatcher(pool, options.seeds, options.checksFirst);
       await Promise.race([watcher.survey(), aborted]);
     }
     let state: WatchState | undefined;
@@ -96,15 +91,11 @@ const passing: ReadonlySet<FindingKind> = new Set([
 
 class Watcher {
   readonly #pool: ClientPool;
-  readonly #clock: Clock;
   readonly #seeds: readonly Address[];
   readonly #checksFirst: boolean;
-  readonly #pulses = new Map<string, Pulse | NoPulse>();
-  readonly #sizes = new Map<string, DataSize>();
+  readonly #pulses: Pulses;
   readonly #migrations: MigrationReader;
   readonly #hotSlots: HotSlotReader;
-  /** Pending queries by purpose; none runs twice at the same time. */
-  readonly #running = new Map<string, Promise<void>>();
   #topology: Topology | undefined;
   #findings: readonly Finding[] = [];
   #doubtful: readonly Finding[] = [];
@@ -114,22 +105,19 @@ class Watcher {
   #jobs: readonly RunningJob[] = [];
   #jobsMs = Number.NEGATIVE_INFINITY;
   #surveyedMs = 0;
-  /** Time when a node last changed its role, or stopped or started answering. */
-  #changedMs = Number.NEGATIVE_INFINITY;
-  #sizedMs = Number.NEGATIVE_INFINITY;
   #movesMs = Number.NEGATIVE_INFINITY;
 
-  constructor(pool: ClientPool, clock: Clock, { seeds, checksFirst = false }: WatchOptions) {
+  constructor(pool: ClientPool, { seeds, checksFirst = false }: WatchOptions) {
     this.#checksFirst = checksFirst;
     this.#pool = pool;
-    this.#clock = clock;
+    this.#pulses = new Pulses(pool);
     this.#seeds = seeds;
     this.#migrations = new MigrationReader(pool);
-    this.#hotSlots = new HotSlotReader(pool, clock);
+    this.#hotSlots = new HotSlotReader(pool);
   }
 
   async survey(): Promise<void> {
-    this.#surveyedMs = this.#clock.monotonicMs();
+    this.#surveyedMs = this.#pool.clock.monotonicMs();
     const isFirst = this.#topology === undefined;
     const isCheck = isFirst && this.#checksFirst;
     const topology = await survey(this.#pool, this.#knownSeeds(), {
@@ -150,7 +138,7 @@ class Watcher {
   }
 
   async #check(topology: Topology): Promise<Finding[]> {
-    const context = { pool: this.#pool, clock: this.#clock };
+    const context = { pool: this.#pool, clock: this.#pool.clock };
     const findings = await confirmedFindings(context, topology, this.#seeds);
     const moving = SlotSet.fromRanges((await movingSlots(context, topology)).flatMap(({ slots }) => slots));
     const open = openSlotsIn(topology).flatMap(({ slots }) => slots);
@@ -162,38 +150,30 @@ class Watcher {
   async round(state: WatchState | undefined): Promise<void> {
     const topology = this.#topology;
     if (topology === undefined) return;
-    const nowMs = this.#clock.monotonicMs();
-    const withSize = nowMs - this.#sizedMs >= sizeEveryMs;
-    if (withSize) this.#sizedMs = nowMs;
-    const asked = topology.nodes
-      .filter(hasAddress)
-      .map((node) => this.#once(node.id, () => this.#askNode(node, withSize)));
-    await this.#within(Promise.all(asked));
+    const nowMs = this.#pool.clock.monotonicMs();
+    await this.#pulses.ask(topology.nodes.filter(hasAddress), ({ id }) => id);
     const further: Promise<void>[] = [];
     if (nowMs - this.#surveyedMs >= this.#surveyPauseMs())
-      further.push(this.#once('survey', () => this.#surveyAgain()));
+      further.push(this.#pulses.once('survey', () => this.#surveyAgain()));
     if (nowMs - this.#movesMs >= movesEveryMs) {
       this.#movesMs = nowMs;
-      further.push(this.#once('moves', () => this.#askMoves(state)));
+      further.push(this.#pulses.once('moves', () => this.#askMoves(state)));
     }
     if (nowMs - this.#jobsMs >= jobsEveryMs) {
       this.#jobsMs = nowMs;
-      further.push(this.#once('jobs', () => this.#askJobs(topology)));
+      further.push(this.#pulses.once('jobs', () => this.#askJobs(topology)));
     }
-    void this.#once('hot slots', () => this.#hotSlots.ask(topology));
-    await this.#within(Promise.all(further));
+    void this.#pulses.once('hot slots', () => this.#hotSlots.ask(topology));
+    await this.#pulses.briefly(further);
   }
 
   next(state: WatchState | undefined): WatchState {
     const topology = this.#topology;
     if (topology === undefined) throw new TypeError('the cluster was not surveyed');
     return nextState(state, {
-      atMs: this.#clock.monotonicMs(),
-      unixMs: this.#clock.nowMs(),
+      ...this.#pulses.sample,
       topology,
       findings: this.#findings,
-      pulses: new Map(this.#pulses),
-      sizes: new Map(this.#sizes),
       openSlots: this.#openSlots,
       idleSlots: state === undefined ? this.#idleSlots : undefined,
       jobs: this.#jobs,
@@ -204,7 +184,7 @@ class Watcher {
 
   /** Nodes that answer come first: the seeds of the command line may be gone. */
   #knownSeeds(): readonly Address[] {
-    const answering = (this.#topology?.nodes ?? []).filter(({ id }) => isPulse(this.#pulses.get(id)));
+    const answering = (this.#topology?.nodes ?? []).filter(({ id }) => this.#pulses.of(id));
     const known = new Set(answering.map(({ address }) => formatAddress(address)));
     return [
       ...answering.map(({ address }) => address),
@@ -212,31 +192,8 @@ class Watcher {
     ];
   }
 
-  #once(name: string, ask: () => Promise<void>): Promise<void> {
-    const running = this.#running.get(name);
-    if (running !== undefined) return running;
-    const asking = ask().finally(() => this.#running.delete(name));
-    this.#running.set(name, asking);
-    return asking;
-  }
-
-  async #within(answers: Promise<unknown>): Promise<void> {
-    await Promise.race([answers, delay(this.#clock, longestRoundMs)]);
-  }
-
-  async #askNode({ id, address, view }: ClusterNode, withSize: boolean): Promise<void> {
-    const version = view === undefined ? undefined : versionFrom(view);
-    const client = this.#pool.at({ id, address });
-    const { pulse, size } = await askNode(client, this.#clock, answerMs, { version, withSize });
-    const before = this.#pulses.get(id);
-    const isSame = isPulse(before) ? isPulse(pulse) && pulse.role === before.role : !isPulse(pulse);
-    if (before !== undefined && !isSame) this.#changedMs = this.#clock.monotonicMs();
-    this.#pulses.set(id, pulse);
-    if (size !== undefined) this.#sizes.set(id, size);
-  }
-
   #surveyPauseMs(): number {
-    if (this.#clock.monotonicMs() - this.#changedMs < changingForMs) return surveyEveryMs.changing;
+    if (this.#pulses.isChanging) return surveyEveryMs.changing;
     const isDoubtful = hasErrors(this.#findings) || this.#doubtful.length > 0;
     // CLUSTER NODES takes longer with more nodes.
     const size = Math.max(1, (this.#topology?.nodes.length ?? 0) / largeCluster);
@@ -244,9 +201,9 @@ class Watcher {
   }
 
   async #askJobs(topology: Topology): Promise<void> {
-    const masters = mastersOf(topology).filter(({ id }) => isPulse(this.#pulses.get(id)));
+    const masters = mastersOf(topology).filter(({ id }) => this.#pulses.of(id));
     const before = this.#jobs;
-    this.#jobs = await runningJobs(this.#pool, masters, this.#clock);
+    this.#jobs = await runningJobs(this.#pool, masters, this.#pool.clock);
     if (before.length > this.#jobs.length) this.#surveySoon();
   }
 
@@ -274,8 +231,7 @@ class Watcher {
     const moving = new Set([
       ...(state?.moves ?? []).flatMap(({ sourceId, targetId }) => [sourceId, targetId]),
       ...mastersOf(before).flatMap(({ id, migrating, importing }) => {
-        const answer = this.#pulses.get(id);
-        const isMoving = migrating.length + importing.length > 0 || (isPulse(answer) && answer.migrates);
+        const isMoving = migrating.length + importing.length > 0 || this.#pulses.of(id)?.migrates;
         return isMoving ? [id, ...[...migrating, ...importing].map(({ nodeId }) => nodeId)] : [];
       }),
     ]);

@@ -6,7 +6,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TribError } from '../../../core/errors.ts';
-import { expectSystemError } from '../../../core/expected-errors.ts';
+import { expectSystemError, unlessSystemError } from '../../../core/expected-errors.ts';
 import { reasonOf } from '../../../core/file-errors.ts';
 import { makeFolder } from '../../../core/make-folder.ts';
 import { systemRandom } from '../../../core/random.ts';
@@ -186,11 +186,9 @@ export class Ledger {
 /** Files that cannot be removed only take space. */
 export function removeLedger(dir: string | undefined, state: LedgerState | undefined): void {
   if (dir === undefined || state === undefined) return;
-  try {
+  unlessSystemError(() => {
     for (const file of readdirSync(dir)) if (file.startsWith(`${state.name}.keys`)) rmSync(join(dir, file));
-  } catch (error) {
-    expectSystemError(error);
-  }
+  });
 }
 
 /** 53 bits. */

@@ -251,8 +251,7 @@ export class OwnCopies {
         gaps.clear();
       }
       const { slots, comparison, judge } = this.#comparing;
-      while (await comparison.advance((keys) => judge.add(keys)))
-        if (signal?.aborted === true) throw new Interrupted();
+      while (await comparison.advance((keys) => judge.add(keys))) if (signal.aborted) throw new Interrupted();
       this.#comparing = undefined;
       await this.#refuseLosses(judge).catch((error: unknown) => {
         gaps.addAll(slots);

@@ -1,0 +1,21 @@
+/** Marks a line as a success, a note, a warning or an error: by a word in a pipe, by a coloured sign on a terminal. */
+import type { Session } from '../session.ts';
+
+const words = { done: '[OK]', note: '[NOTE]', warning: '[WARNING]', error: '[ERR]' };
+
+export const markColours = { done: 'green', note: 'cyan', warning: 'yellow', error: 'red' } as const;
+
+export type Mark = keyof typeof words;
+
+export function labelled(mark: Mark, text: string): string {
+  return `${words[mark]} ${text}`;
+}
+
+export function paintedSign(mark: Mark, { paint, signs }: Pick<Session, 'paint' | 'signs'>): string {
+  return paint(markColours[mark], signs[mark]);
+}
+
+/** The line is not wrapped. */
+export function marked(mark: Mark, text: string, session: Session): string {
+  return session.isTerminal ? `${paintedSign(mark, session)} ${text}` : labelled(mark, text);
+}

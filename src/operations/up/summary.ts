@@ -1,0 +1,35 @@
+/** What pipes and terminals both show about a local cluster. */
+import type { Topology } from '../../cluster/topology.ts';
+import { shellWord } from '../../core/shell-words.ts';
+import type { LocalCluster, LocalNode } from '../../local/state.ts';
+import { tlsFilesOf } from '../../local/tls.ts';
+import type { Group } from '../../sentinel/group.ts';
+
+export interface UpSummary {
+  readonly dir: string;
+  readonly cluster: LocalCluster;
+  readonly topology: Topology;
+  /** For a master with Sentinels, in place of the topology. */
+  readonly group: Group | undefined;
+  readonly tookMs: number;
+  /** How to stop the cluster: a command line or Ctrl-C. */
+  readonly down: string;
+}
+
+/** Flags that redis-cli and trib need to connect, with a leading space. */
+export function accessWords(dir: string, { password, tls }: LocalCluster): string {
+  const words = [
+    ...(password === undefined ? [] : ['--askpass']),
+    ...(password?.user === undefined ? [] : ['--user', password.user]),
+    ...(tls === undefined ? [] : ['--tls', '--cacert', tlsFilesOf(dir, tls).cacert]),
+  ];
+  return words.map((word) => ` ${shellWord(word)}`).join('');
+}
+
+export function pidAt(address: string, nodes: readonly LocalNode[]): string {
+  return String(nodes.find(({ port }) => address.endsWith(`:${port}`))?.pid ?? '');
+}
+
+export function endedText({ port, pid }: LocalNode): string {
+  return `The node on port ${port} (process ${pid}) is not running.`;
+}
