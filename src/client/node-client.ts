@@ -5,8 +5,9 @@
  */
 
 import { isIP } from 'node:net';
-import { type Clock, delay } from '../core/clock.ts';
+import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { growing, retry } from '../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
 import {
@@ -43,7 +44,9 @@ export interface ClientOptions extends DialOptions {
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
   /** How long a repeatable request is retried after the connection breaks. */
-  readonly patienceMs: number;
+  readonly retryTimeoutMs: number;
+  /** @deprecated Use `retryTimeoutMs`. */
+  readonly patienceMs?: number;
 }
 
 export const defaultClientOptions: ClientOptions = {
@@ -51,7 +54,7 @@ export const defaultClientOptions: ClientOptions = {
   tls: undefined,
   connectTimeoutMs: 5000,
   replyTimeoutMs: 15_000,
-  patienceMs: 10_000,
+  retryTimeoutMs: 10_000,
 };
 
 export interface RequestOptions {
@@ -60,10 +63,9 @@ export interface RequestOptions {
   readonly timeoutMs?: number;
 }
 
-const firstRetryDelayMs = 20;
-const maxRetryDelayMs = 500;
-/** Maximum patience with a node that has never replied. */
-const unprovenPatienceMs = 1000;
+const retryPauseMs = growing(20, 500);
+/** The longest retry timeout for a node that has never replied. */
+const unprovenRetryMs = 1000;
 
 /** The database does not exist on the node. */
 export class NoSuchDatabase extends TribError {
@@ -201,31 +203,30 @@ export class NodeClient {
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
-  async pipeline(
-    commands: readonly Command[] | EncodedCommands,
-    options: RequestOptions = {},
-  ): Promise<Reply[]> {
-    const timeoutMs = options.timeoutMs ?? this.#options.replyTimeoutMs;
-    const startMs = this.#clock.monotonicMs();
-    for (let delayMs = firstRetryDelayMs; ; delayMs = Math.min(delayMs * 2, maxRetryDelayMs)) {
-      try {
-        const replies = await this.#send(commands, timeoutMs);
-        this.#link.hasReplied = true;
-        return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
-      } catch (error) {
-        // The node refused the proof, as it would have refused these commands.
-        if (error instanceof TribError && error.cause instanceof ReplyError)
-          return new Array<Reply>(commands.length).fill(error.cause);
-        // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
-        // wrong.
-        const canRetry =
-          error instanceof ConnectionLost &&
-          options.repeatable === true &&
-          this.#link.hasConnected &&
-          !this.#closed;
-        if (!canRetry || this.#clock.monotonicMs() + delayMs > startMs + this.#patienceMs) throw error;
-        await delay(this.#clock, delayMs);
-      }
+  pipeline(commands: readonly Command[] | EncodedCommands, options: RequestOptions = {}): Promise<Reply[]> {
+    const send = () => this.#pipeline(commands, options.timeoutMs ?? this.#options.replyTimeoutMs);
+    if (options.repeatable !== true) return send();
+    return retry(send, {
+      clock: this.#clock,
+      timeoutMs: () => this.#retryTimeoutMs,
+      pauseMs: retryPauseMs,
+      // Retry only if a connection succeeded before: the node may be restarting. Otherwise, the address is probably
+      // wrong.
+      isTemporary: (error): error is ConnectionLost =>
+        error instanceof ConnectionLost && this.#link.hasConnected && !this.#closed,
+    });
+  }
+
+  async #pipeline(commands: readonly Command[] | EncodedCommands, timeoutMs: number): Promise<Reply[]> {
+    try {
+      const replies = await this.#send(commands, timeoutMs);
+      this.#link.hasReplied = true;
+      return 'bytes' in commands ? replies : withoutSecrets(commands, replies);
+    } catch (error) {
+      // The node refused the proof, as it would have refused these commands.
+      if (error instanceof TribError && error.cause instanceof ReplyError)
+        return new Array<Reply>(commands.length).fill(error.cause);
+      throw error;
     }
   }
 
@@ -268,9 +269,9 @@ export class NodeClient {
   }
 
   /** If a port accepts connections but has never replied, it is probably a TLS port, so retry only briefly. */
-  get #patienceMs(): number {
-    const { patienceMs } = this.#options;
-    return this.#link.hasReplied ? patienceMs : Math.min(patienceMs, unprovenPatienceMs);
+  get #retryTimeoutMs(): number {
+    const { retryTimeoutMs } = this.#options;
+    return this.#link.hasReplied ? retryTimeoutMs : Math.min(retryTimeoutMs, unprovenRetryMs);
   }
 
   /**

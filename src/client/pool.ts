@@ -10,7 +10,7 @@ import { Capacity, type ClientOptions, Link, NodeClient } from './node-client.ts
 import type { Peer } from './peer.ts';
 import { Proof } from './proof.ts';
 
-/** Connect timeout of an impatient pool. */
+/** Connect timeout of a pool without retries. */
 const shortTimeoutMs = 1000;
 /** Handshakes with all nodes at once take that long on a busy machine or a distant proxy. */
 const shortHandshakeTimeoutMs = 5000;
@@ -60,10 +60,10 @@ export class ClientPool {
    * Returns a pool with separate connections, whose requests fail at once if a node is gone. Other requests are
    * retried for a while, since the node may be restarting. The caller closes the pool.
    */
-  impatient(): ClientPool {
+  withoutRetries(): ClientPool {
     const { tls, proxy } = this.options;
     const connectTimeoutMs = (tls ?? proxy) === undefined ? shortTimeoutMs : shortHandshakeTimeoutMs;
-    const options = { ...this.options, patienceMs: 0, connectTimeoutMs };
+    const options = { ...this.options, retryTimeoutMs: 0, connectTimeoutMs };
     return new ClientPool(options, this.clock, this.directory, this.#main);
   }
 

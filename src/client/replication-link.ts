@@ -4,8 +4,10 @@
  * It acknowledges offset 0, which keeps the link alive but never satisfies WAIT. It announces no version, because
  * Valkey would then wait for it in CLUSTER SETSLOT. Source: Redis replication.c syncCommand, replconfCommand.
  */
+
 import type { Socket } from 'node:net';
-import { type Clock, pollFor } from '../core/clock.ts';
+import type { Clock } from '../core/clock.ts';
+import { growing, poll } from '../core/poll.ts';
 import { RequestParser } from '../protocol/resp/request-parser.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
@@ -37,14 +39,10 @@ export async function createBacklog(client: NodeClient, clock: Clock): Promise<v
     ['REPLCONF', 'rdb-filter-only', ''],
   ]);
   socket.on('error', () => {}).write(encodeCommands([['PSYNC', '?', -1]]));
-  const isActive = await pollFor(
-    clock,
-    { timeoutMs: handshakeMs, pauseMs: 2, longestPauseMs: 100 },
-    async () => {
-      const [info] = await client.pipeline([['INFO', 'replication']]);
-      return String(info).includes('repl_backlog_active:1') || undefined;
-    },
-  ).finally(() => socket.destroy());
+  const hasBacklog = async (): Promise<boolean> =>
+    String(await client.pipeline([['INFO', 'replication']])).includes('repl_backlog_active:1');
+  const polling = { clock, timeoutMs: handshakeMs, pauseMs: growing(2, 100) };
+  const isActive = await poll(hasBacklog, polling).finally(() => socket.destroy());
   if (!isActive) throw new ConnectionLost(`${formatAddress(client.address)} did not accept PSYNC.`);
 }
 

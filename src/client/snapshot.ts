@@ -4,8 +4,8 @@
  * Source: Redis replication.c syncCommand, redis-cli.c getRDB.
  */
 
-import { pollFor } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { growing, poll } from '../core/poll.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import {
@@ -70,12 +70,11 @@ async function untilNoSave(
   connection: Connection,
   { clock, silenceMs, signal }: ReaderOptions,
 ): Promise<void> {
-  await pollFor(clock, { timeoutMs: Number.POSITIVE_INFINITY, pauseMs: 5, longestPauseMs: 200 }, async () => {
+  const isIdle = async (): Promise<boolean> => {
     const [info] = await connection.send([['INFO', 'persistence']], silenceMs);
-    return (
-      signal?.aborted === true || parseInfo(String(info)).get('rdb_bgsave_in_progress') !== '1' || undefined
-    );
-  });
+    return parseInfo(String(info)).get('rdb_bgsave_in_progress') !== '1';
+  };
+  await poll(isIdle, { clock, signal, pauseMs: growing(5, 200) });
 }
 
 function snapshotError(address: Address, header: string): TribError {

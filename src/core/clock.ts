@@ -32,7 +32,7 @@ export function afterLong(clock: Clock, delayMs: number, fn: () => void): Timer 
   return { cancel: () => timer.cancel() };
 }
 
-/** Resolves after `delayMs` on `clock`. */
+/** Resolves after `delayMs` on `clock`. To wait for a condition, use `poll`. */
 export function delay(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => {
     clock.after(delayMs, resolve);
@@ -45,26 +45,4 @@ export function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Pr
     const timer = clock.after(limitMs, () => resolve(undefined));
     answer.then(resolve, reject).finally(() => timer.cancel());
   });
-}
-
-export interface Polling {
-  readonly timeoutMs: number;
-  /** Pause after the first call. */
-  readonly pauseMs: number;
-  /** If given, each pause is twice as long as the one before, up to this. */
-  readonly longestPauseMs?: number;
-}
-
-/** Calls `look` until it returns a value. Undefined if it has none when the time is over. */
-export async function pollFor<T>(
-  clock: Clock,
-  { timeoutMs, pauseMs, longestPauseMs = pauseMs }: Polling,
-  look: () => Promise<T | undefined>,
-): Promise<T | undefined> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (let nextMs = pauseMs; ; nextMs = Math.min(nextMs * 2, longestPauseMs)) {
-    const found = await look();
-    if (found !== undefined || clock.monotonicMs() > deadlineMs) return found;
-    await delay(clock, nextMs);
-  }
 }

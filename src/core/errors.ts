@@ -46,6 +46,11 @@ export class TribError extends Error {
   }
 }
 
+/** Thrown when the operator interrupts a wait. No TribError, so that nothing takes it for the failure of a node. */
+export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
+}
+
 /** Returns the message of any thrown value, without a stack. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

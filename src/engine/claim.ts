@@ -10,8 +10,9 @@ import { ifFailed, type Reply } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { delay, type Timer } from '../core/clock.ts';
+import type { Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
+import { poll } from '../core/poll.ts';
 import { normalSelection } from '../core/selection.ts';
 import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
@@ -27,7 +28,7 @@ import { jobsRunning, otherSlotJobs } from '../runtime/jobs/refuse-beside-jobs.t
 const renewEveryMs = 500;
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
 const precedenceMs = 500;
-const lookEveryMs = 25;
+const pauseMs = 25;
 const replyTimeoutMs = 2000;
 
 interface Rival {
@@ -49,7 +50,7 @@ export class Claim {
     this.#plan = plan;
     this.#topology = topology;
     this.#context = context;
-    this.#pool = context.pool.impatient();
+    this.#pool = context.pool.withoutRetries();
     const ids = new Set(plan.steps.flatMap((step) => kindOf(step).changes(step, topology)));
     const answering = topology.nodes.filter(({ view }) => view !== undefined);
     this.#nodes = [...answering, ...outsidersOf(plan.steps, topology)].filter(({ id }) => ids.has(id));
@@ -72,12 +73,13 @@ export class Claim {
     const [first] = this.#nodes;
     if (first === undefined) return true;
     const { clock, jobId } = this.#context;
-    const deadlineMs = clock.monotonicMs() + precedenceMs;
-    for (let rivals = await this.#rivals(); rivals[0] !== undefined; rivals = await this.#rivals()) {
-      if (rivals.some((rival) => rival.jobId < jobId) || clock.monotonicMs() > deadlineMs)
-        throw rivals[0].refusal;
-      await delay(clock, lookEveryMs);
-    }
+    const [rival] = await poll(() => this.#rivals(), {
+      clock,
+      timeoutMs: precedenceMs,
+      pauseMs,
+      until: (rivals) => rivals.length === 0 || rivals.some((other) => other.jobId < jobId),
+    });
+    if (rival !== undefined) throw rival.refusal;
     if (this.#isListed) return true;
     const listeners = await this.#ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
     return Array.isArray(listeners) && Number(listeners[1]) > 0;

@@ -3,12 +3,12 @@
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
 
-import { TribError } from '../core/errors.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf } from '../plan/steps/kinds.ts';
 import { Channel } from '../runtime/channel.ts';
-import { Interrupted, type StepContext } from '../runtime/context.ts';
+import type { StepContext } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { TemporarySettings } from '../runtime/temporary-settings.ts';
 import { activateMasters } from '../steps/activate-masters.ts';

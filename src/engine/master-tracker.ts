@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
-import { delay } from '../core/clock.ts';
+import { poll } from '../core/poll.ts';
 import { followInPlan, type Succession, successionsIn } from '../plan/follow-failovers.ts';
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { shardsIn } from '../plan/shards.ts';
@@ -33,7 +33,7 @@ export class MasterTracker implements Failovers {
 
   constructor(plan: Plan, { pool }: Pick<StepContext, 'pool'>) {
     this.#plan = plan;
-    this.#pool = pool.impatient();
+    this.#pool = pool.withoutRetries();
   }
 
   /** The step with the present masters; undefined if nothing is left to do. Throws a TribError. */
@@ -41,8 +41,9 @@ export class MasterTracker implements Failovers {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
     if (await this.#allStand(step)) return step;
-    const look = (): Promise<Topology> => survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
-    const topology = await surveyAfterElections(look, [step], this.#plan, context);
+    const surveyNow = (): Promise<Topology> =>
+      survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
+    const topology = await surveyAfterElections(surveyNow, [step], this.#plan, context);
     for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
     // A step keeps its kind.
     return followInPlan(step, this.#plan, topology) as S | undefined;
@@ -50,17 +51,20 @@ export class MasterTracker implements Failovers {
 
   async followFailure<S extends Step>(step: S, context: StepContext): Promise<S | undefined> {
     const { clock, signal, joinTimeoutMs } = context;
-    const startMs = clock.monotonicMs();
-    for (;;) {
+    const search = async (): Promise<{ next: S | undefined; waitMs: number }> => {
       const next = await this.follow(step, context).catch(ifFailed(step));
-      if (!isDeepStrictEqual(next, step)) return next;
+      if (!isDeepStrictEqual(next, step)) return { next, waitMs: 0 };
       // A master that was cut off does not know yet that it has been replaced.
-      const isReplaced = await this.#isReplaced(step);
-      if (!isReplaced && (await this.#allStand(step))) return step;
-      const isOver = clock.monotonicMs() - startMs > (isReplaced ? joinTimeoutMs : searchMs);
-      if (isOver || signal?.aborted === true) return step;
-      await delay(clock, pauseMs);
-    }
+      if (await this.#isReplaced(step)) return { next: step, waitMs: joinTimeoutMs };
+      return { next: step, waitMs: (await this.#allStand(step)) ? 0 : searchMs };
+    };
+    const { next } = await poll(search, {
+      clock,
+      signal,
+      pauseMs,
+      until: ({ waitMs }, { elapsedMs }) => elapsedMs >= waitMs,
+    });
+    return next;
   }
 
   watch(step: Step, shards: readonly Shard[], onReplaced: () => void): () => void {
@@ -73,13 +77,13 @@ export class MasterTracker implements Failovers {
     this.#plan = { ...this.#plan, shards: [...known, ...added] };
     const { clock } = this.#pool;
     let isOver = false;
-    const look = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       const isReplaced = await this.#isReplaced(step);
       if (isOver) return;
       if (isReplaced) onReplaced();
-      else timer = clock.after(pauseMs, look);
+      else timer = clock.after(pauseMs, check);
     };
-    let timer = clock.after(pauseMs, look);
+    let timer = clock.after(pauseMs, check);
     return () => {
       isOver = true;
       timer.cancel();

@@ -5,18 +5,18 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
+import { Interrupted } from '../core/errors.ts';
+import { poll } from '../core/poll.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
-import type { Context } from '../runtime/context.ts';
-import type { TribEvent } from '../runtime/events.ts';
+import { type Context, stillWaiting } from '../runtime/context.ts';
 import { note, warning } from '../runtime/events.ts';
-import { pause } from '../runtime/wait-for-nodes.ts';
 import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
 const firstCopyMs = 10_000;
 /** A replica connects to its master at once, and tries again every second. */
 const connectMs = 3000;
-const lookEveryMs = 100;
+const pauseMs = 100;
 
 /** INFO replication of a master and of the replicas that the plan leaves it. */
 interface Shard {
@@ -28,47 +28,32 @@ interface Shard {
  * Returns the topology with the links that have come up, or undefined if the facts still hold. After a timeout the
  * preflight names what is missing.
  */
-export async function* untilReplicasSync(
-  facts: Facts,
-  context: Context,
-): AsyncGenerator<TribEvent, Topology | undefined> {
-  const { topology, flows, outlook } = facts;
-  const { pool, clock, joinTimeoutMs } = context;
+export async function untilReplicasSync(facts: Facts, context: Context): Promise<Topology | undefined> {
+  const { topology } = facts;
+  const { pool, clock, signal, emit, joinTimeoutMs } = context;
   const startMs = clock.monotonicMs();
-  const written = serversOf(flows.filter(isWritten)).map(({ id }) => id);
   const linked = new Set<string>();
   let hasWaited = false;
-  for (const master of topology.nodes.filter(
-    ({ id }) => written.includes(id) || outlook.minReplicas.has(id),
-  )) {
-    const replicas = replicasOf(topology, master.id).filter(
-      ({ id, view, refusal }) => (view ?? refusal) !== undefined && outlook.roles.has(id),
-    );
-    const quota = quotaOf(master, facts);
-    if (
-      replicas.every(({ view }) => view?.masterLinkUp) &&
-      (replicas.length === 0 || quota.good >= quota.wanted)
-    )
-      continue;
-    const example = `a replica of ${nameOfNode(master)} is not in sync yet`;
-    for (;;) {
+  for (const { master, replicas } of shardsBehind(facts)) {
+    const name = nameOfNode(master);
+    const example = `a replica of ${name} is not in sync yet`;
+    const askShard = async (): Promise<{ infos: InfoFields[]; waitMs: number; isOver: boolean }> => {
       const [info = new Map(), ...infos] = await Promise.all(
         [master, ...replicas].map((node) => askInfo(node, pool)),
       );
-      const waitMs = Math.min(joinTimeoutMs, patienceMs(master, { master: info, replicas: infos }, facts));
-      if (clock.monotonicMs() - startMs >= waitMs) {
-        for (const [index, { id }] of replicas.entries()) if (isLinked(infos[index])) linked.add(id);
-        if (waitMs > 0) {
-          const message = `A replica of ${nameOfNode(master)} did not get in sync. To find the cause: trib check ${nameOfNode(master)}`;
-          yield warning(message);
-        }
-        break;
-      }
-      if (!hasWaited) yield note(`Waiting: ${example}.`);
+      const waitMs = Math.min(joinTimeoutMs, timeoutFor(master, { master: info, replicas: infos }, facts));
+      return { infos, waitMs, isOver: clock.monotonicMs() - startMs >= waitMs };
+    };
+    const onWait = (): void => {
+      if (!hasWaited) emit(note(`Waiting: ${example}.`));
       hasWaited = true;
-      yield { type: 'waiting', missing: 1, example };
-      await pause(context, lookEveryMs);
-    }
+      stillWaiting(context, example);
+    };
+    const last = await poll(askShard, { clock, signal, pauseMs, onWait, until: ({ isOver }) => isOver });
+    if (!last.isOver) throw new Interrupted();
+    for (const [index, { id }] of replicas.entries()) if (isLinked(last.infos[index])) linked.add(id);
+    if (last.waitMs > 0)
+      emit(warning(`A replica of ${name} did not get in sync. To find the cause: trib check ${name}`));
   }
   if (!hasWaited && linked.size === 0) return undefined;
   const nodes = topology.nodes.map((node) =>
@@ -79,8 +64,23 @@ export async function* untilReplicasSync(
   return { ...topology, nodes };
 }
 
+/** The shards whose replicas matter to the plan, and were not all in sync at the survey. */
+function shardsBehind(facts: Facts): { master: ClusterNode; replicas: ClusterNode[] }[] {
+  const { topology, flows, outlook } = facts;
+  const written = serversOf(flows.filter(isWritten)).map(({ id }) => id);
+  const masters = topology.nodes.filter(({ id }) => written.includes(id) || outlook.minReplicas.has(id));
+  return masters.flatMap((master) => {
+    const replicas = replicasOf(topology, master.id).filter(
+      ({ id, view, refusal }) => (view ?? refusal) !== undefined && outlook.roles.has(id),
+    );
+    const { good, wanted } = quotaOf(master, facts);
+    const hasQuota = replicas.length === 0 || good >= wanted;
+    return hasQuota && replicas.every(({ view }) => view?.masterLinkUp) ? [] : { master, replicas };
+  });
+}
+
 /** How long the shard is worth waiting for. */
-function patienceMs(master: ClusterNode, shard: Shard, facts: Facts): number {
+function timeoutFor(master: ClusterNode, shard: Shard, facts: Facts): number {
   const { plan, flows, outlook } = facts;
   const syncing = syncingReplicas(shard.master);
   const { good, wanted } = quotaOf(master, facts, shard.master);

@@ -47,7 +47,7 @@ export async function* runPlan(
 
   const inspector = new Inspector(context);
   const early = await completePlan(given, topology, inspector, context);
-  const synced = yield* untilReplicasSync(early, context);
+  const synced = await untilReplicasSync(early, context);
   const facts = synced === undefined ? early : await completePlan(given, synced, inspector, context);
   const { plan } = facts;
   yield { type: 'planned', plan, topology };

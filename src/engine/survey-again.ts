@@ -34,10 +34,10 @@ export async function* surveyAgain(
 ): AsyncGenerator<TribEvent, Topology> {
   // The plan is for servers outside a cluster.
   if (isBlank(approved)) return approved;
-  const impatient = pool.impatient();
-  const now = await askEach(approved, impatient)
-    .then((found) => withKeysBySlot(impatient, found))
-    .finally(() => impatient.close());
+  const quickPool = pool.withoutRetries();
+  const now = await askEach(approved, quickPool)
+    .then((found) => withKeysBySlot(quickPool, found))
+    .finally(() => quickPool.close());
   const changes = changesBetween(approved, now);
   if (changes.length === 0) return now;
   const heading = 'The cluster has changed since the plan was made:';

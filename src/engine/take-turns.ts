@@ -7,15 +7,17 @@
 
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
-import type { Timer } from '../core/clock.ts';
+import { delay, type Timer } from '../core/clock.ts';
 import { compareTexts } from '../core/compare-texts.ts';
+import { Interrupted } from '../core/errors.ts';
+import { type Attempt, poll } from '../core/poll.ts';
 import type { PlanOperation } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
 import { Conflict } from '../runtime/conflict.ts';
 import type { Context } from '../runtime/context.ts';
 import type { TribEvent } from '../runtime/events.ts';
 import { note } from '../runtime/events.ts';
-import { isOccupied, pause } from '../runtime/wait-for-nodes.ts';
+import { isOccupied } from '../runtime/wait-for-nodes.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
 const witnessCount = 3;
@@ -40,7 +42,7 @@ export async function* inTurn<Result>(
   if (context.dryRun === true) return yield* attempt();
   const turn = new Turn(operation, nodes, context);
   try {
-    yield* turn.take();
+    await turn.take();
     const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
     for (let delayMs = pauseMs; ; delayMs = Math.min(2 * delayMs, 5000)) {
       try {
@@ -52,7 +54,8 @@ export async function* inTurn<Result>(
         context.job.close();
         yield note(`${error.message} Trying again.`);
       }
-      await pause(context, delayMs + context.random.below(delayMs));
+      await delay(context.clock, delayMs + context.random.below(delayMs));
+      if (context.signal.aborted) throw new Interrupted();
     }
   } finally {
     turn.end();
@@ -73,12 +76,12 @@ class Turn {
       .sort((a, b) => compareTexts(a.id, b.id))
       .slice(0, witnessCount);
     this.#context = context;
-    this.#pool = context.pool.impatient();
+    this.#pool = context.pool.withoutRetries();
   }
 
-  /** Each run names itself before its last look, so of two runs at least one sees the other, and steps back. */
-  async *take(): AsyncGenerator<TribEvent, void> {
-    const { clock, random, jobId } = this.#context;
+  /** Each run names itself before its last check, so of two runs at least one sees the other, and steps back. */
+  async take(): Promise<void> {
+    const { clock, random, jobId, signal, emit } = this.#context;
     const prefix = `trib-turn:${this.#operation}:`;
     const setName = (name: string) => this.#askAll(['CLIENT', 'SETNAME', name]);
     const findOther = async (): Promise<ListedClient | undefined> =>
@@ -87,18 +90,20 @@ class Turn {
         .filter(({ name }) => name.startsWith(prefix) && name !== prefix + jobId)
         .find(({ idleSeconds }) => idleSeconds < abandonedAfterSeconds);
     let isReported = false;
-    for (const startMs = clock.monotonicMs(); ; await pause(this.#context, pauseMs + random.below(pauseMs))) {
+    const tryTaking = async (attempt: Attempt): Promise<boolean> => {
       const other = await findOther();
       if (other === undefined) {
         await setName(prefix + jobId);
-        if ((await findOther()) === undefined) break;
+        if ((await findOther()) === undefined) return true;
         await setName('');
-      } else if (!isReported && clock.monotonicMs() - startMs > reportAfterMs) {
+      } else if (!isReported && attempt.elapsedMs > reportAfterMs) {
         isReported = true;
-        const message = `Waiting for another trib process (${this.#operation}, from ${other.address}).`;
-        yield note(message);
+        emit(note(`Waiting for another trib process (${this.#operation}, from ${other.address}).`));
       }
-    }
+      return false;
+    };
+    if (!(await poll(tryTaking, { clock, signal, pauseMs: () => pauseMs + random.below(pauseMs) })))
+      throw new Interrupted();
     this.#renewal = clock.every(renewEveryMs, () => setName(prefix + jobId));
   }
 

@@ -1,6 +1,6 @@
 /** Runs an operation with its own context, and ends it properly however its caller stops. */
 import type { Topology } from '../cluster/topology.ts';
-import { TribError } from '../core/errors.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
 import { Channel } from '../runtime/channel.ts';
 import { type Context, defaultJoinTimeoutMs } from '../runtime/context.ts';
@@ -38,6 +38,7 @@ export async function* withContext<Options extends OperationOptions>(
       yield event;
     }
   } catch (error) {
+    if (error instanceof Interrupted) throw new TribError('interrupted', 'Interrupted while waiting.');
     throw hasBegun || topology === undefined ? error : await nameJobsIn(error, context, topology);
   } finally {
     left.abort();

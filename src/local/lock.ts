@@ -5,10 +5,11 @@
 
 import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, delay } from '../core/clock.ts';
+import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
+import { poll } from '../core/poll.ts';
 
 const pauseMs = 50;
 
@@ -21,11 +22,8 @@ export async function withLock<Result>(
 ): Promise<Result> {
   const own = join(dir, `trib-lock.${process.pid}.${startIdOf(process.pid) ?? ''}`);
   // Different pauses end a tie.
-  while (!tryLock(dir, own)) {
-    await delay(clock, pauseMs + (process.pid % pauseMs));
-    if (signal?.aborted === true)
-      throw new TribError('interrupted', `Interrupted while another trib process was using ${dir}.`);
-  }
+  if (!(await poll(() => tryLock(dir, own), { clock, signal, pauseMs: pauseMs + (process.pid % pauseMs) })))
+    throw new TribError('interrupted', `Interrupted while another trib process was using ${dir}.`);
   try {
     return await work();
   } finally {

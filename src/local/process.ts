@@ -10,10 +10,10 @@ import { join } from 'node:path';
 import { encodeCommands } from '../client/command.ts';
 import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
-import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
+import { type Attempt, poll } from '../core/poll.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
 import { childEnvironment } from './child-environment.ts';
 
@@ -104,19 +104,14 @@ export async function stopProcesses(
   killAfterMs = 5000,
 ): Promise<void> {
   signalAll(nodes, 'SIGTERM');
-  const deadlineMs = clock.monotonicMs() + killAfterMs;
-  let left = nodes.filter(isRunning);
-  while (left.length > 0) {
-    if (clock.monotonicMs() > deadlineMs) signalAll(left, 'SIGKILL');
-    await delay(clock, 10);
-    left = left.filter(isRunning);
-  }
+  const haveEnded = await poll(() => !nodes.some(isRunning), { clock, timeoutMs: killAfterMs, pauseMs: 10 });
+  if (!haveEnded) await killProcesses(nodes, clock);
 }
 
 /** Sends SIGKILL to all, which also ends paused processes. Returns when all have ended. */
 export async function killProcesses(nodes: readonly NodeProcess[], clock: Clock): Promise<void> {
   signalAll(nodes, 'SIGKILL');
-  while (nodes.some(isRunning)) await delay(clock, 5);
+  await poll(() => !nodes.some(isRunning), { clock, pauseMs: 5 });
 }
 
 export function signalAll(nodes: readonly NodeProcess[], signal: NodeJS.Signals): void {
@@ -136,8 +131,7 @@ export async function waitUntilReady(
   access: NodeAccess = {},
   timeoutMs = 20_000,
 ): Promise<void> {
-  let deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (;;) {
+  const isServing = async ({ renew }: Attempt): Promise<boolean> => {
     const end = node.ended();
     if (end !== undefined) {
       throw new TribError(
@@ -146,14 +140,12 @@ export async function waitUntilReady(
       );
     }
     const state = await stateOf(port, node.pid, access);
-    if (state === 'serves') return;
-    if (state === 'loads') deadlineMs = clock.monotonicMs() + timeoutMs;
-    if (clock.monotonicMs() > deadlineMs) {
-      throw new TribError('timeout', `The node on port ${port} did not answer: ${lastLogLines(dir)}`);
-    }
-    // Each look takes processor time from the nodes that start.
-    await delay(clock, 20);
-  }
+    if (state === 'loads') renew();
+    return state === 'serves';
+  };
+  // Each attempt takes processor time from the nodes that start.
+  if (!(await poll(isServing, { clock, timeoutMs, pauseMs: 20 })))
+    throw new TribError('timeout', `The node on port ${port} did not answer: ${lastLogLines(dir)}`);
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Defines the context that an operation passes down to its steps, and how they wait. */
 
 import type { ClientPool } from '../client/pool.ts';
-import { type Clock, delay } from '../core/clock.ts';
+import type { Clock } from '../core/clock.ts';
+import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, Shard, Step } from '../plan/plan.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
@@ -61,32 +62,34 @@ export interface Failovers {
 
 export const defaultJoinTimeoutMs = 60_000;
 
-const firstPauseMs = 10;
-const longestPauseMs = 100;
-
-/** Thrown when the operator interrupts a wait. */
-export class Interrupted extends Error {
-  override readonly name = 'Interrupted';
+/** For `poll`: the usual limits of a wait for the cluster. */
+export function joinLimits({ clock, signal, joinTimeoutMs }: Context) {
+  return { clock, signal, timeoutMs: joinTimeoutMs, triesAfterTimeout: true };
 }
 
 /**
- * Repeats `ask` until it returns undefined; any other result is the reason to keep waiting. Throws `giveUp` of the
- * last reason on timeout, and Interrupted if the operator interrupts.
+ * Polls until `whyNot` has no reason to keep waiting; "already" if it had none at once. Throws `giveUp` of the last
+ * reason after the join timeout, and Interrupted if the operator interrupts.
  */
-export async function poll<Reason>(
+export async function waitFor<Reason>(
   context: Context,
-  ask: (elapsedMs: number) => Promise<Reason | undefined>,
   giveUp: (reason: Reason) => Error,
-): Promise<void> {
-  const startMs = context.clock.monotonicMs();
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
-    const elapsedMs = context.clock.monotonicMs() - startMs;
-    const reason = await ask(elapsedMs);
-    if (reason === undefined) return;
-    if (context.signal.aborted) throw new Interrupted();
-    if (elapsedMs > context.joinTimeoutMs) throw giveUp(reason);
-    await delay(context.clock, pauseMs);
-  }
+  whyNot: (attempt: Attempt) => Promise<Reason | undefined>,
+): Promise<'done' | 'already'> {
+  let hasWaited = false;
+  await poll(whyNot, {
+    ...joinLimits(context),
+    until: (reason) => reason === undefined,
+    onWait: () => (hasWaited = true),
+    giveUp: (reason) => giveUp(reason as Reason),
+  });
+  return hasWaited ? 'done' : 'already';
+}
+
+/** Shows the operator one of the `missing` things that a wait is for, and returns it. */
+export function stillWaiting({ emit }: Pick<Context, 'emit'>, example: string, missing = 1): string {
+  emit({ type: 'waiting', missing, example });
+  return example;
 }
 
 /** Held by a running step. */

@@ -9,5 +9,9 @@ export function openPool(
   { credentials, tls, client, clock = systemClock }: OperationOptions,
   defaults: Partial<ClientOptions> = {},
 ): ClientPool {
-  return new ClientPool({ ...defaultClientOptions, ...defaults, ...client, credentials, tls }, clock);
+  const renamed = client?.patienceMs === undefined ? {} : { retryTimeoutMs: client.patienceMs };
+  return new ClientPool(
+    { ...defaultClientOptions, ...defaults, ...renamed, ...client, credentials, tls },
+    clock,
+  );
 }

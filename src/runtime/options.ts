@@ -22,7 +22,7 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly clock?: Clock;
   readonly random?: Random;
   /** Aborted: finish work in progress and leave the rest. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
   readonly allowDataLoss?: boolean | undefined;
   /** Stop after the plan. */

@@ -1,11 +1,12 @@
 /**
- * Surveys a cluster that may have changed a moment ago. Repeats the survey until all nodes know each other, agree
- * about slots, and every master serves clients: a new node, for example, is not known everywhere at once. Changes
- * nothing.
+ * Surveys a cluster that may have changed a moment ago. Changes propagate within seconds, and until then the views of
+ * the nodes differ although nothing is wrong. In this case the survey is repeated. Changes nothing.
  */
 
+import { isPropagating } from '../cluster/disagreement.ts';
 import { isSettled } from '../cluster/merge.ts';
 import { describeState, loadingMasters } from '../cluster/node-state.ts';
+import { findSides } from '../cluster/sides.ts';
 import {
   allAgreeAboutSlots,
   distinctViews,
@@ -15,37 +16,59 @@ import {
   type Topology,
   viewsOf,
 } from '../cluster/topology.ts';
-import { delay } from '../core/clock.ts';
+import { growing, poll } from '../core/poll.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { maxLoadingMs } from '../survey/at-rest.ts';
-import { survey } from '../survey/survey.ts';
-import type { Context } from './context.ts';
-import type { TribEvent } from './events.ts';
+import { type SurveyOptions, survey } from '../survey/survey.ts';
+import { type Context, stillWaiting } from './context.ts';
 
 /** Changes propagate within one or two node timeouts; a longer disagreement does not resolve itself. */
 const usualTimeoutMs = 10_000;
-const firstPauseMs = 20;
-const longestPauseMs = 250;
+const maxLoadingMs = 60_000;
 
-/** On timeout, returns the cluster as it is; the planner reports its problems. */
-export async function* surveySettled(
-  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
-  seeds: readonly Address[],
-  timeoutMs = usualTimeoutMs,
-): AsyncGenerator<TribEvent, Topology> {
-  const deadlineMs = clock.monotonicMs() + timeoutMs;
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 2, longestPauseMs)) {
-    const topology = await survey(pool, seeds);
-    const unsettled = temporaryConditions(topology);
-    const [example] = unsettled;
-    const extraMs = loadingMasters(topology).length > 0 ? maxLoadingMs : 0;
-    if (example === undefined || clock.monotonicMs() > deadlineMs + extraMs) return topology;
-    yield { type: 'waiting', missing: unsettled.length, example };
-    await delay(clock, pauseMs);
-  }
+export interface Settling {
+  /** What to wait for and show to the operator, a clause each. Default: silently, new owners of slots to propagate. */
+  readonly whyUnsettled?: (topology: Topology) => readonly string[];
+  readonly timeoutMs?: number | undefined;
+  /** How long to wait for a master that is loading its data. */
+  readonly loadingMs?: number;
+  readonly parts?: SurveyOptions;
 }
 
-/** Temporary conditions, a clause each. */
+/** On timeout, returns the cluster as it is; the planner reports its problems. */
+export function surveySettled(
+  context: Context,
+  seeds: readonly Address[],
+  { whyUnsettled, timeoutMs = usualTimeoutMs, loadingMs = maxLoadingMs, parts }: Settling = {},
+): Promise<Topology> {
+  const isUnsettled = (topology: Topology): boolean =>
+    whyUnsettled === undefined ? willAgree(topology) : whyUnsettled(topology).length > 0;
+  return poll(() => survey(context.pool, seeds, parts), {
+    clock: context.clock,
+    pauseMs: growing(20, 200),
+    until: (topology, { elapsedMs }) => {
+      const isLoading = elapsedMs < loadingMs && loadingMasters(topology).length > 0;
+      return !isLoading && (elapsedMs > timeoutMs || !isUnsettled(topology));
+    },
+    onWait: (topology) => {
+      const reasons = whyUnsettled?.(topology) ?? [];
+      if (reasons[0] !== undefined) stillWaiting(context, reasons[0], reasons.length);
+    },
+  });
+}
+
+/** Nothing propagates between masters that are apart. */
+function willAgree(topology: Topology): boolean {
+  return isPropagating(topology) && findSides(topology).partitions.length === 1;
+}
+
+/**
+ * Waits until all nodes know each other, agree about slots, and every master serves clients: a new node, for example,
+ * is not known everywhere at once.
+ */
+export function untilJoined(timeoutMs = usualTimeoutMs): Settling {
+  return { whyUnsettled: temporaryConditions, timeoutMs, loadingMs: timeoutMs + maxLoadingMs };
+}
+
 function temporaryConditions(topology: Topology): string[] {
   const views = viewsOf(topology);
   const distinct = distinctViews(views);

@@ -8,8 +8,8 @@ import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
-import { askNode, askPatiently } from '../survey/ask-node.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
+import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { failover, takeOver } from './failover/run.ts';
 import { introduce } from './meet/run.ts';
 
@@ -136,16 +136,13 @@ async function untilSo(
   whyNot: (view: NodeView, isNudged: boolean) => Promise<string | undefined>,
 ): Promise<void> {
   let nextNudgeMs = 0;
-  await poll(
-    context,
-    async (elapsedMs) => {
-      const views = await askPatiently(context.pool, [node]);
-      if (typeof views === 'string') return views;
-      const isNudged = elapsedMs >= nextNudgeMs;
-      if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;
-      return whyNot(views[0] as NodeView, isNudged);
-    },
-    (reason) =>
-      new TribError('timeout', `The cluster was created, but ${nameOfRef(node)} is not ready: ${reason}.`),
-  );
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `The cluster was created, but ${nameOfRef(node)} is not ready: ${reason}.`);
+  await waitFor(context, giveUp, async ({ elapsedMs }) => {
+    const views = await tryAskNodes(context.pool, [node]);
+    if (typeof views === 'string') return views;
+    const isNudged = elapsedMs >= nextNudgeMs;
+    if (isNudged) nextNudgeMs = elapsedMs + nudgePauseMs;
+    return whyNot(views[0] as NodeView, isNudged);
+  });
 }

@@ -11,7 +11,7 @@ import type { Adopt } from '../plan/steps/adopt.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { askLoadedNode } from '../runtime/ask-loaded.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
 import { ownLineOf } from '../survey/cluster-nodes.ts';
 import { announceSlots } from './claims/announce.ts';
 import { takeSlots } from './claims/run.ts';
@@ -38,9 +38,9 @@ export async function adopt(step: Adopt, context: StepContext): Promise<'done' |
 async function untilEpochIsKnown({ node, members }: Adopt, context: StepContext): Promise<void> {
   const views = await Promise.all(members.map((member) => askLoadedNode(context, member)));
   const epoch = Math.max(0, ...views.map(({ currentEpoch }) => currentEpoch));
-  await poll(
-    context,
-    async () => ((await askLoadedNode(context, node)).currentEpoch >= epoch ? undefined : epoch),
-    () => new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`),
+  const giveUp = () =>
+    new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`);
+  await waitFor(context, giveUp, async () =>
+    (await askLoadedNode(context, node)).currentEpoch >= epoch ? undefined : epoch,
   );
 }

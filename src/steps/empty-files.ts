@@ -8,23 +8,23 @@ import type { Peer } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
-import { poll, type StepContext, uninterruptible } from '../runtime/context.ts';
+import { type StepContext, uninterruptible, waitFor } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
+
+const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'];
 
 /** Only warns if that fails, since the node has left its shard either way. */
 export async function emptyFiles(node: Peer, context: StepContext): Promise<void> {
   const client = context.pool.at(node);
   let info: InfoFields = new Map();
-  const untilIdle = (): Promise<void> =>
-    poll(
+  const untilIdle = () =>
+    waitFor(
       uninterruptible(context),
+      () => new TribError('timeout', 'it is still saving'),
       async () => {
         info = parseInfo(String(await client.demand(['INFO', 'persistence'], { repeatable: true })));
-        return ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'].find(
-          (field) => info.get(field) === '1',
-        );
+        return savingFields.find((field) => info.get(field) === '1');
       },
-      () => new TribError('timeout', 'it is still saving'),
     );
   try {
     await untilIdle();

@@ -11,11 +11,11 @@ import type { Forget } from '../plan/steps/forget.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
-const patienceMs = 5000;
+const replyTimeoutMs = 5000;
 
 interface Answer {
   readonly node: NodeRef;
@@ -27,32 +27,29 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
   let sent = false;
   const unreachable = new Set<string>();
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
-  await poll(
-    context,
-    async () => {
-      const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));
-      const answers = await Promise.all(asked.map((node) => ask(node, context)));
-      for (const { node, lines } of answers)
-        if (lines === undefined) reportUnreachable(step, node, unreachable, context);
-      // A node that joined after the plan was made would add the forgotten node again.
-      const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
-      for (const node of more) remaining.set(node.id, node);
-      const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
-      const [example] = knowing;
-      if (example === undefined) return more.length === 0 ? undefined : 'not all nodes were queried';
-      const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
-      const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
-      context.emit({ type: 'waiting', missing: knowing.length, example: reason });
-      if (obstacle !== undefined) return reason;
-      sent = true;
-      await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));
-      return reason;
-    },
-    (reason) =>
-      new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
-        hint: 'See trib check. If the node has slots, move them away with trib drain or trib del-node --drain.',
-      }),
-  );
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
+      hint: 'See trib check. If the node has slots, move them away with trib drain or trib del-node --drain.',
+    });
+  await waitFor(context, giveUp, async () => {
+    const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));
+    const answers = await Promise.all(asked.map((node) => ask(node, context)));
+    for (const { node, lines } of answers)
+      if (lines === undefined) reportUnreachable(step, node, unreachable, context);
+    // A node that joined after the plan was made would add the forgotten node again.
+    const more = nodesIn(answers).filter(({ id }) => id !== step.id && !remaining.has(id));
+    for (const node of more) remaining.set(node.id, node);
+    const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
+    const [example] = knowing;
+    if (example === undefined) return more.length === 0 ? undefined : 'not all nodes were queried';
+    const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
+    const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
+    context.emit({ type: 'waiting', missing: knowing.length, example: reason });
+    if (obstacle !== undefined) return reason;
+    sent = true;
+    await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));
+    return reason;
+  });
   return sent ? 'done' : 'already';
 }
 
@@ -68,7 +65,7 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
   try {
     const command = ['CLUSTER', 'NODES'];
-    const reply = await pool.at(node).demand(command, { repeatable: true, timeoutMs: patienceMs });
+    const reply = await pool.at(node).demand(command, { repeatable: true, timeoutMs: replyTimeoutMs });
     return { node, lines: parseNodes(String(reply)) };
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth') throw error;

@@ -9,8 +9,8 @@ import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
-import { askNode, askPatiently } from '../survey/ask-node.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
+import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { introduce } from './meet/run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
@@ -32,42 +32,36 @@ interface MissingLink {
 }
 
 export async function join(step: Join, context: StepContext): Promise<'done' | 'already'> {
-  let rounds = 0;
   let nextMeetMs = 0;
   let displaced: OtherServer | undefined;
-  await poll(
-    context,
-    async (elapsedMs) => {
-      rounds++;
-      const own = await askPatiently(context.pool, [step.node]);
-      if (typeof own === 'string') return own;
-      const looks = await Promise.all(step.members.map((member) => look(member, context)));
-      const members = stillMembers(looks, own);
-      displaced = members.find((member) => member.displaced !== undefined)?.displaced;
-      const missing = missingLinks(step.node, own[0], members);
-      const [example] = missing;
-      if (example === undefined) return undefined;
-      context.emit({ type: 'waiting', missing: missing.length, example: example.reason });
-      if (elapsedMs >= nextMeetMs) {
-        nextMeetMs = elapsedMs + repeatAfterMs;
-        const unknown = missing.filter((link) => link.unknown);
-        await introduce(
-          unknown.map(({ member }) => [step.node, member] as const),
-          context,
-        );
-      }
-      return example.reason;
-    },
-    (reason) =>
-      displaced ??
-      new TribError('timeout', `${formatAddress(step.node.address)} has not joined the cluster: ${reason}.`, {
-        hint: 'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port. A removed node cannot rejoin for 60 s.',
-      }),
-  );
-  return rounds === 1 ? 'already' : 'done';
+  const giveUp = (reason: string) =>
+    displaced ??
+    new TribError('timeout', `${formatAddress(step.node.address)} has not joined the cluster: ${reason}.`, {
+      hint: 'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port. A removed node cannot rejoin for 60 s.',
+    });
+  return waitFor(context, giveUp, async ({ elapsedMs }) => {
+    const own = await tryAskNodes(context.pool, [step.node]);
+    if (typeof own === 'string') return own;
+    const answers = await Promise.all(step.members.map((member) => askMember(member, context)));
+    const members = stillMembers(answers, own);
+    displaced = members.find((member) => member.displaced !== undefined)?.displaced;
+    const missing = missingLinks(step.node, own[0], members);
+    const [example] = missing;
+    if (example === undefined) return undefined;
+    context.emit({ type: 'waiting', missing: missing.length, example: example.reason });
+    if (elapsedMs >= nextMeetMs) {
+      nextMeetMs = elapsedMs + repeatAfterMs;
+      const unknown = missing.filter((link) => link.unknown);
+      await introduce(
+        unknown.map(({ member }) => [step.node, member] as const),
+        context,
+      );
+    }
+    return example.reason;
+  });
 }
 
-async function look(member: NodeRef, { pool }: StepContext): Promise<Member> {
+async function askMember(member: NodeRef, { pool }: StepContext): Promise<Member> {
   try {
     return { member, view: await askNode(pool, member) };
   } catch (error) {

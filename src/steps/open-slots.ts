@@ -4,7 +4,7 @@ import { TribError } from '../core/errors.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
 import { fetchOwnNode, isMaster } from '../survey/cluster-nodes.ts';
 import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
 
@@ -61,14 +61,11 @@ export async function closeOnReplica(
   const open = await leftOpen();
   if (open.length === 0) return 'already';
   await demandAll(leader, setStable(open));
-  await poll(
-    context,
-    async () => ((await leftOpen()).length === 0 ? undefined : 'open'),
-    () =>
-      new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
-        hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,
-      }),
-  );
+  const giveUp = () =>
+    new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
+      hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,
+    });
+  await waitFor(context, giveUp, async () => ((await leftOpen()).length === 0 ? undefined : 'open'));
   return 'done';
 }
 

@@ -8,13 +8,14 @@
 
 import { isFailing } from '../cluster/merge.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { TribError } from '../core/errors.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
+import { poll } from '../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
-import { askPatiently } from '../survey/ask-node.ts';
+import { joinLimits, type StepContext, waitFor } from '../runtime/context.ts';
+import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { introduce } from './meet/run.ts';
 
@@ -31,24 +32,20 @@ export async function reconnect(
   { nodes, forgotten }: Reconnect,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const masters: NodeRef[] = [];
-  let mayBeBanned = false;
-  await poll(
-    context,
-    async () => {
-      const views = await askPatiently(context.pool, nodes);
-      if (typeof views === 'string') return views;
-      mayBeBanned =
-        forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
-      masters.push(...nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? []))));
-      return undefined;
-    },
-    (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
-  );
-  const patient = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
+  const views = await poll(() => tryAskNodes(context.pool, nodes), {
+    ...joinLimits(context),
+    until: (answer) => typeof answer !== 'string',
+  });
+  if (typeof views === 'string')
+    throw context.signal.aborted
+      ? new Interrupted()
+      : new TribError('timeout', `Some nodes do not answer: ${views}.`);
+  const mayBeBanned = forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
+  const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));
+  const prolonged = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
   const outcomes = [
-    await connectAll(masters, 0, patient),
-    await connectAll(nodes, mayBeBanned ? banShowsWithinMs : 0, patient),
+    await connectAll(masters, 0, prolonged),
+    await connectAll(nodes, mayBeBanned ? banShowsWithinMs : 0, prolonged),
   ];
   return outcomes.includes('done') ? 'done' : 'already';
 }
@@ -59,43 +56,37 @@ async function connectAll(
   holdMs: number,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  let rounds = 0;
   let nextMeetMs = 0;
   let apartMs = 0;
-  await poll(
-    context,
-    async (elapsedMs) => {
-      rounds++;
-      const views = await askPatiently(context.pool, nodes);
-      if (typeof views === 'string') return views;
-      const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
-      const index = apart.findIndex(({ length }) => length > 0);
-      const [from, to] = [nodes[index], apart[index]?.[0]];
-      if (from === undefined || to === undefined)
-        return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
-      apartMs = elapsedMs;
-      const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
-      context.emit({ type: 'waiting', missing: apart.flat().length, example: reason });
-      if (elapsedMs >= nextMeetMs) {
-        nextMeetMs = elapsedMs + repeatAfterMs;
-        await introduce(
-          nodes.flatMap((node, at) =>
-            (apart[at] ?? [])
-              .filter(({ id }) => !hasLink(views[at], id))
-              .slice(0, maxMeetings)
-              .map((other) => [node, other] as const),
-          ),
-          context,
-        );
-      }
-      return reason;
-    },
-    (reason) =>
-      new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
-        hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
-      }),
-  );
-  return rounds === 1 ? 'already' : 'done';
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
+      hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
+    });
+  return waitFor(context, giveUp, async ({ elapsedMs }) => {
+    const views = await tryAskNodes(context.pool, nodes);
+    if (typeof views === 'string') return views;
+    const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
+    const index = apart.findIndex(({ length }) => length > 0);
+    const [from, to] = [nodes[index], apart[index]?.[0]];
+    if (from === undefined || to === undefined)
+      return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
+    apartMs = elapsedMs;
+    const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
+    context.emit({ type: 'waiting', missing: apart.flat().length, example: reason });
+    if (elapsedMs >= nextMeetMs) {
+      nextMeetMs = elapsedMs + repeatAfterMs;
+      await introduce(
+        nodes.flatMap((node, at) =>
+          (apart[at] ?? [])
+            .filter(({ id }) => !hasLink(views[at], id))
+            .slice(0, maxMeetings)
+            .map((other) => [node, other] as const),
+        ),
+        context,
+      );
+    }
+    return reason;
+  });
 }
 
 function hasLink(view: NodeView | undefined, id: string): boolean {

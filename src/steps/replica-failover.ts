@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
-import { TribError } from '../core/errors.ts';
+import { Interrupted, TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -10,10 +10,10 @@ import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
-import { Interrupted, poll, type StepContext } from '../runtime/context.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
-import { askPatiently } from '../survey/ask-node.ts';
+import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
 
 export async function replicaFailover(
@@ -77,25 +77,22 @@ async function untilSynchronised(node: NodeRef, context: StepContext): Promise<v
   const { emit } = context;
   const lacking = `${formatAddress(node.address)} does not have the data of its master`;
   try {
-    await poll(
-      context,
-      async (elapsedMs) => {
-        if ((await presenceOf(node, context)) === 'gone') return undefined;
-        const views = await askPatiently(context.pool, [node]);
-        if (typeof views === 'string') return views;
-        const [view] = views;
-        const own = view?.lines.find(({ id }) => id === view.id);
-        if (view === undefined || own?.masterId === undefined) return undefined;
-        const master = await lineOfMaster(own.masterId, view.lines, context);
-        // The node will follow the master of its master, but learns of it from gossip.
-        if (master?.masterId !== undefined) return lacking;
-        if (master?.slots.length === 0) return elapsedMs > followsWithinMs ? undefined : lacking;
-        if (view.masterLinkUp === true) return undefined;
-        emit({ type: 'waiting', missing: 1, example: `${lacking} yet` });
-        return lacking;
-      },
-      (reason) => new TribError('timeout', `${reason}.`),
-    );
+    const giveUp = (reason: string) => new TribError('timeout', `${reason}.`);
+    await waitFor(context, giveUp, async ({ elapsedMs }) => {
+      if ((await presenceOf(node, context)) === 'gone') return undefined;
+      const views = await tryAskNodes(context.pool, [node]);
+      if (typeof views === 'string') return views;
+      const [view] = views;
+      const own = view?.lines.find(({ id }) => id === view.id);
+      if (view === undefined || own?.masterId === undefined) return undefined;
+      const master = await lineOfMaster(own.masterId, view.lines, context);
+      // The node will follow the master of its master, but learns of it from gossip.
+      if (master?.masterId !== undefined) return lacking;
+      if (master?.slots.length === 0) return elapsedMs > followsWithinMs ? undefined : lacking;
+      if (view.masterLinkUp === true) return undefined;
+      emit({ type: 'waiting', missing: 1, example: `${lacking} yet` });
+      return lacking;
+    });
   } catch (error) {
     if (error instanceof Interrupted || !(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;

@@ -3,7 +3,7 @@ import { ReplyError, refusal } from '../client/command.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askLoadedNode } from '../runtime/ask-loaded.ts';
-import { poll, type StepContext } from '../runtime/context.ts';
+import { type StepContext, waitFor } from '../runtime/context.ts';
 
 export async function replicate(
   { node, master }: Replicate,
@@ -12,15 +12,12 @@ export async function replicate(
   const view = await askLoadedNode(context, node);
   if (view.lines.find(({ id }) => id === node.id)?.masterId === master.id) return 'already';
   const command = ['CLUSTER', 'REPLICATE', master.id];
-  await poll(
-    context,
-    async () => {
-      const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
-      if (!(reply instanceof ReplyError)) return undefined;
-      if (isUnknownNode(reply.message)) return reply;
-      throw refusal(node.address, command, reply);
-    },
-    (reply) => refusal(node.address, command, reply),
-  );
+  const giveUp = (reply: ReplyError) => refusal(node.address, command, reply);
+  await waitFor(context, giveUp, async () => {
+    const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
+    if (!(reply instanceof ReplyError)) return undefined;
+    if (isUnknownNode(reply.message)) return reply;
+    throw refusal(node.address, command, reply);
+  });
   return 'done';
 }

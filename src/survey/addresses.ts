@@ -72,7 +72,7 @@ async function leadsElsewhereToo(pool: ClientPool, { address, runId }: NodeView)
   // A resolver may return the records of a name in the same order each time.
   const hosts = ips.length > 1 ? ips : [address.host];
   const connectTimeoutMs = Math.min(pool.options.connectTimeoutMs, trialTimeoutMs);
-  const own = new ClientPool({ ...pool.options, patienceMs: 0, connectTimeoutMs }, pool.clock);
+  const own = new ClientPool({ ...pool.options, retryTimeoutMs: 0, connectTimeoutMs }, pool.clock);
   const answers = Array.from({ length: trials }, async (_, trial) => {
     const client = own.whoeverIsAt({ ...address, host: hosts[trial % hosts.length] ?? '' }).lane(trial + 1);
     const reply = await client.call(['INFO', 'server'], { timeoutMs: trialTimeoutMs }).catch(ifFailed(''));

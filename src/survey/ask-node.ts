@@ -62,7 +62,7 @@ const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['I
  * The views of all nodes in order, or the reason for a temporary failure: a node loads its data, or its connection
  * broke. Throws a TribError for permanent errors.
  */
-export async function askPatiently(
+export async function tryAskNodes(
   pool: ClientPool,
   nodes: readonly Peer[],
   parser = new NodesParser(),

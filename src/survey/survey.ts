@@ -82,12 +82,12 @@ export async function surveyNow(
   { nodes }: Topology,
   { pool }: { readonly pool: ClientPool },
 ): Promise<Topology> {
-  const impatient = pool.impatient();
+  const quickPool = pool.withoutRetries();
   try {
     const seeds = nodes.filter(hasAddress).map(({ address }) => address);
-    return await survey(impatient, seeds);
+    return await survey(quickPool, seeds);
   } finally {
-    impatient.close();
+    quickPool.close();
   }
 }
 

@@ -1,7 +1,8 @@
 /** Queries whether the masters of a group of Sentinels accept writes, and their replicas apply them. Only reads. */
+
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
-import { pollFor } from '../core/clock.ts';
+import { growing, poll } from '../core/poll.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import type { Group, Server, WatchedMaster } from '../sentinel/group.ts';
 import { askPause } from './pauses.ts';
@@ -35,13 +36,8 @@ async function withStall(pool: ClientPool, replica: Server, master: Server): Pro
   const { offset: goal = 0, replicationId } = master.view ?? {};
   if (view?.linkUp !== true || view.replicationId !== replicationId || (view.offset ?? 0) >= goal)
     return replica;
-  const hasCaughtUp = await pollFor(
-    pool.clock,
-    { timeoutMs: catchUpMs, pauseMs: 10, longestPauseMs: 200 },
-    async () => {
-      const now = await askServer(pool, replica, catchUpMs).catch(ifFailed(undefined));
-      return (now?.offset ?? 0) >= goal ? true : undefined;
-    },
-  );
-  return hasCaughtUp === true ? replica : { ...replica, view: { ...view, isStalled: true } };
+  const hasCaughtUp = async (): Promise<boolean> =>
+    ((await askServer(pool, replica, catchUpMs).catch(ifFailed(undefined)))?.offset ?? 0) >= goal;
+  const polling = { clock: pool.clock, timeoutMs: catchUpMs, pauseMs: growing(10, 200) };
+  return (await poll(hasCaughtUp, polling)) ? replica : { ...replica, view: { ...view, isStalled: true } };
 }

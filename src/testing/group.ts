@@ -2,11 +2,12 @@
 
 import { delay, systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { poll } from '../core/poll.ts';
 import type { Access, ClientTls } from './access.ts';
 import { Network } from './in-process/network.ts';
 import type { TestEvent, TestNode } from './node.ts';
 
-const lookEveryMs = 5;
+const pauseMs = 5;
 
 export abstract class TestGroup implements AsyncDisposable {
   /** All nodes, killed ones too. */
@@ -38,15 +39,14 @@ export abstract class TestGroup implements AsyncDisposable {
    * With a manual clock, advances the time as far as necessary.
    */
   async ready(): Promise<void> {
-    const startMs = systemClock.monotonicMs();
-    for (;;) {
-      await this.refresh();
-      const reason = this.whyNotReady();
-      if (reason === undefined) return;
-      if (systemClock.monotonicMs() - startMs > this.readyTimeoutMs)
-        throw new TribError('timeout', `The ${this.kind} is not ready: ${reason}.`);
-      await this.letTimePass();
-    }
+    await poll(() => this.refresh().then(() => this.whyNotReady()), {
+      clock: systemClock,
+      timeoutMs: this.readyTimeoutMs,
+      pauseMs: 0,
+      until: (reason) => reason === undefined,
+      onWait: () => this.letTimePass(),
+      giveUp: (reason) => new TribError('timeout', `The ${this.kind} is not ready: ${reason}.`),
+    });
   }
 
   /** Interrupts the network between these nodes and all others. Clients still reach all of them. */
@@ -105,8 +105,8 @@ export abstract class TestGroup implements AsyncDisposable {
   /** @internal Resolves when what is known about the nodes is up to date. */
   abstract refresh(): Promise<void>;
 
-  /** @internal Waits between two looks of `ready`. */
+  /** @internal Waits between two attempts of `ready`. */
   letTimePass(): Promise<void> {
-    return delay(systemClock, lookEveryMs);
+    return delay(systemClock, pauseMs);
   }
 }

@@ -34,9 +34,8 @@ describe('--max-load', () => {
     const limitWith = async (...flags: string[]): Promise<number | null | undefined> => {
       const running = startTrib(['apply', file, '--yes', ...flags]);
       const seeds = [{ host: '127.0.0.1', port: live.ports[0] ?? 0 }];
-      const job = await pollFor(systemClock, { timeoutMs: 30_000, pauseMs: 50 }, async () =>
-        (await changePace({ seeds })).find(({ keys }) => keys.done > 0),
-      );
+      const find = async () => (await changePace({ seeds })).find(({ keys }) => keys.done > 0);
+      const job = await poll(find, { clock: systemClock, timeoutMs: 30_000, pauseMs: 50 });
       running.signal('SIGINT');
       await running.ended;
       return job?.limits.maxLoadPercent;

@@ -21,7 +21,7 @@ async function serve(script: Script): Promise<ScriptedServer> {
 function client(address: Address, options: Partial<ClientOptions> = {}): NodeClient {
   const made = new NodeClient(
     address,
-    { ...defaultClientOptions, patienceMs: 2000, ...options },
+    { ...defaultClientOptions, retryTimeoutMs: 2000, ...options },
     systemClock,
   );
   closing.push(() => made.close());
@@ -106,9 +106,9 @@ describe('NodeClient', () => {
     expect(server.requests).toEqual(['INCR x', 'PING', 'PING']);
   });
 
-  it('stops repeating after patienceMs', async () => {
+  it('stops repeating after retryTimeoutMs', async () => {
     const server = await serve((_, socket) => void socket.destroy());
-    const one = client(server.address, { patienceMs: 150 });
+    const one = client(server.address, { retryTimeoutMs: 150 });
     await expect(one.call(['PING'], { repeatable: true })).rejects.toBeInstanceOf(ConnectionLost);
     expect(server.requests.length).toBeGreaterThan(1);
   });

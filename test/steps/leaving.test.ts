@@ -44,7 +44,7 @@ async function node(
 }
 
 function context(joinTimeoutMs = 2000): StepContext {
-  pool = new ClientPool({ ...defaultClientOptions, patienceMs: 0 }, systemClock);
+  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 0 }, systemClock);
   events = [];
   return stepContext(pool, {
     emit: (event) => events.push(event),

@@ -38,7 +38,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal) {
     const events: TribEvent[] = [];
     pool?.close();
-    pool = new ClientPool({ ...defaultClientOptions, patienceMs: 1000 }, systemClock);
+    pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 1000 }, systemClock);
     const context: StepContext = stepContext(pool, {
       emit: (event) => events.push(event),
       signal,

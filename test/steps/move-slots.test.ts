@@ -48,7 +48,7 @@ interface Running {
 function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal): Running {
   const events: TribEvent[] = [];
   pool?.close();
-  pool = new ClientPool({ ...defaultClientOptions, patienceMs: 3000 }, systemClock);
+  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 3000 }, systemClock);
   const context: StepContext = stepContext(pool, {
     emit: (event) => events.push(event),
     signal,

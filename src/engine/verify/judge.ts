@@ -27,7 +27,7 @@ export interface Observations {
   readonly found: number | null;
   /** Keys that the targets lack by their counts; 0 unless these are exact. */
   readonly shortfall: number;
-  /** Keys of the samples that were missing at any look. */
+  /** Keys of the samples that were missing at any check. */
   readonly missing: number;
   readonly samples: readonly TargetSample[];
   /** Of sources and targets together. */

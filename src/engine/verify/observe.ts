@@ -30,27 +30,27 @@ export async function examineKeys(
   { flows, counts, guards, staying, tookMs }: Ended,
   recount: Recount,
 ): Promise<{ readonly verdict: Verdict; readonly missing: readonly string[] }> {
-  const lookOn = async (guard: TargetGuard, keys: readonly SeenKey[]): Promise<Presence> => {
+  const checkOn = async (guard: TargetGuard, keys: readonly SeenKey[]): Promise<Presence> => {
     const master = keys.length === 0 ? guard : ((await recount.masterOf(guard)) ?? guard);
     return askPresence(recount.pool.at(master), keys, recount.pool.clock, true);
   };
-  const looks = await Promise.all(
+  const checks = await Promise.all(
     guards.map(async (guard) => {
       const { present, missing } = guard.spotCheck;
-      const [later, again] = await Promise.all([lookOn(guard, present), lookOn(guard, missing)]);
+      const [later, again] = await Promise.all([checkOn(guard, present), checkOn(guard, missing)]);
       return { guard, later, missing: [...again.missing, ...again.unknown, ...later.missing] };
     }),
   );
   const servers = serversOf(flows);
-  const missing = [...new Set(looks.flatMap((look) => look.missing).map(keyName))];
+  const missing = [...new Set(checks.flatMap((check) => check.missing).map(keyName))];
   const hasLack = missing.length > 0 || counts.shortfall > 0;
   const verdict = judgeKeys({
     ...counts,
     shortfall: counts.shortfall > 0 && (await recount.isExact(flows)) ? counts.shortfall : 0,
     missing: missing.length,
-    samples: looks.map(({ guard, later }) => sampleOf(guard, later)),
+    samples: checks.map(({ guard, later }) => sampleOf(guard, later)),
     staying: await countVanished(hasLack ? staying : new Map(), recount.pool),
-    // The statistics must be newer than the counts and the looks.
+    // The statistics must be newer than the counts and the checks.
     removals: await askAllRemovals(servers, recount),
     volatile: servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0),
   });
@@ -59,8 +59,8 @@ export async function examineKeys(
   // Applications may use the keys of these slots differently from the others, as for a queue.
   const watchMs = Math.min(tookMs, longestWatchMs);
   await delay(recount.pool.clock, watchMs);
-  const next = await Promise.all(looks.map(({ guard, later }) => lookOn(guard, later.present)));
-  const [since, before] = [next, looks.map(({ later }) => later)].map(
+  const next = await Promise.all(checks.map(({ guard, later }) => checkOn(guard, later.present)));
+  const [since, before] = [next, checks.map(({ later }) => later)].map(
     (all) => all.flatMap((one) => one.missing).length,
   );
   const goesOn = ((since ?? 0) * slowerBy * tookMs) / watchMs >= (before ?? 0);

@@ -33,6 +33,6 @@ export async function sampleStayingKeys({ plan, flows }: Facts, pool: ClientPool
 }
 
 export async function countVanished(staying: StayingKeys, pool: ClientPool): Promise<Share> {
-  const looks = [...staying].map(([server, keys]) => askPresence(pool.at(server), keys, pool.clock));
-  return addShares(...(await Promise.all(looks)).map(shareOf));
+  const checks = [...staying].map(([server, keys]) => askPresence(pool.at(server), keys, pool.clock));
+  return addShares(...(await Promise.all(checks)).map(shareOf));
 }

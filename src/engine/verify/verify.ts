@@ -44,7 +44,7 @@ export async function* verify(
     (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
   );
   if (flows.length === 0) return [];
-  const recount = new Recount(facts, pool.impatient());
+  const recount = new Recount(facts, pool.withoutRetries());
   try {
     await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
     const counts = await recount.count(flows, tally);
@@ -139,7 +139,7 @@ async function findEvictions(
   recount: Recount,
 ): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
   const written = guards.all.map(async (guard) => {
-    if ((await recount.infoAt(guard)) !== undefined) await guard.look().catch(ifFailed(undefined));
+    if ((await recount.infoAt(guard)) !== undefined) await guard.check().catch(ifFailed(undefined));
     return { keys: guard.evictedKeys, loss: guard.eviction };
   });
   // A replica ignores its limit, and evicts as soon as it is the master.

@@ -12,9 +12,9 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import { type TribEvent, unchanged } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { librariesOf } from '../../steps/copy-functions.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { type AddNodeRequest, type Newcomer, planAddNode } from './plan.ts';
@@ -35,10 +35,8 @@ export interface AddNodeOptions extends SeededOptions, WaitForNodesOptions {
  */
 export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const { pool, clock } = context;
-    yield* waitForNodes([options.newNode], context, (impatient) => whyUnavailable(impatient, options));
-    const look = (): Promise<Topology> => whenSettled(() => survey(pool, options.seeds), clock);
-    const first = await look();
+    await waitForNodes([options.newNode], context, (pool) => whyUnavailable(pool, options));
+    const first = await surveySettled(context, options.seeds);
     const request = options.request(first);
     // Runs that chose at the same time would all choose the same master.
     const choosesMaster = request.as === 'replica' && request.masterId === undefined;
@@ -47,7 +45,7 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
       return;
     }
     yield* inTurn('add-node', slotHolders(first), context, async function* () {
-      const topology = await look();
+      const topology = await surveySettled(context, options.seeds);
       if (options.ifNotExists === true) yield* addIfMissing(topology, request, context);
       else yield* add(topology, request, context);
     });

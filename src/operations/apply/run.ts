@@ -18,10 +18,9 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
-import { survey } from '../../survey/survey.ts';
 
 export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
@@ -33,7 +32,7 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const { plan: saved, seeds = [] } = options;
-    yield* waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
+    await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);
     const found = await surveyFor(located, context);
     const given = seeds.length > 0 ? relocate(located, found) : located;
@@ -62,16 +61,16 @@ async function relocated(plan: Plan, seeds: readonly Address[], pool: ClientPool
 /** Surveys the cluster after its nodes agree and elections have ended. */
 async function surveyFor(plan: Plan, context: Context & ApplyOptions): Promise<Topology> {
   if (plan.operation === 'create') return surveyApart(plan, context);
-  const { pool, clock } = context;
+  const { pool } = context;
   const seeds = [
     plan.seed,
     ...(context.seeds ?? []),
     ...(plan.listed ?? []),
     ...nodesInPlan(plan).map(({ address }) => address),
   ];
-  const look = async (): Promise<Topology> =>
-    withNewcomers(plan, await whenSettled(() => survey(pool, seeds), clock), pool);
-  return surveyAfterElections(look, plan.steps, plan, context);
+  const surveyNow = async (): Promise<Topology> =>
+    withNewcomers(plan, await surveySettled(context, seeds), pool);
+  return surveyAfterElections(surveyNow, plan.steps, plan, context);
 }
 
 /** Queries each node, since the nodes of a new cluster may not know each other yet. */

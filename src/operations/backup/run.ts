@@ -28,7 +28,7 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import type { Context } from '../../runtime/context.ts';
 import { type Finished, type TribEvent, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
+import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { BackupFolder } from '../../transfer/backup/folder.ts';
 import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 
@@ -54,7 +54,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
   return withContext(options, async function* (context) {
     const { pool, clock, signal: interruption } = context;
     const createdAt = new Date(clock.nowMs()).toISOString();
-    const topology = yield* surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds, untilJoined());
     const findings = findProblems(topology);
     yield { type: 'checked', topology, findings };
     const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
@@ -78,9 +78,9 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     let isSettled = false;
     try {
       const files = await saveShards(shards, folder, { ...context, signal }, stop);
-      const after = surveySettled(context, [topology.seed, ...options.seeds]);
+      const after = surveySettled(context, [topology.seed, ...options.seeds], untilJoined());
       if (options.partial === true) yield* warnIfMoved(topology, after);
-      else refuseMoved(topology, yield* after);
+      else refuseMoved(topology, await after);
       const manifest: BackupManifest = {
         createdAt,
         currentEpoch: Math.max(0, ...topology.nodes.map(({ view }) => view?.currentEpoch ?? 0)),
@@ -206,13 +206,10 @@ function refuseMoved(before: Topology, after: Topology): void {
 }
 
 /** A partial backup is kept also if the cluster has changed or failed meanwhile. */
-async function* warnIfMoved(
-  before: Topology,
-  after: AsyncGenerator<TribEvent, Topology>,
-): AsyncGenerator<TribEvent, void> {
+async function* warnIfMoved(before: Topology, after: Promise<Topology>): AsyncGenerator<TribEvent, void> {
   let message = ownersChanged;
   try {
-    if (ownership(yield* after) === ownership(before)) return;
+    if (ownership(await after) === ownership(before)) return;
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     message = `It is unknown whether slots changed owners during the backup. ${error.message}`;

@@ -6,7 +6,7 @@ import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { hasAddress } from '../../cluster/topology.ts';
-import { delay } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -64,7 +64,7 @@ export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
       return reply.ok;
     });
     const all = Promise.all(asking);
-    await Promise.race([all, delay(clock, orderedMs)]);
+    await within(clock, orderedMs, all);
     inOrder = false;
     show();
     yield finishedWithoutMoves('call', (await all).every(Boolean), elapsedMs());

@@ -1,9 +1,9 @@
 /** Surveys a group of Sentinels and reports its problems. Changes nothing. */
 
 import { hasErrors } from '../../cluster/health.ts';
-import { delay } from '../../core/clock.ts';
+import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
+import { type Context, stillWaiting } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import { findGroupProblems, mayPass } from '../../sentinel/health.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
@@ -15,23 +15,27 @@ const pauseMs = 250;
 
 /** Ends with a "finished" event; `ok` if there are no errors. Throws a TribError if no seed answers. */
 export async function* checkGroup(
-  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
+  context: Pick<Context, 'pool' | 'clock' | 'emit'>,
   seeds: readonly Address[],
 ): AsyncGenerator<TribEvent, void> {
+  const { pool, clock } = context;
   const startMs = clock.monotonicMs();
-  for (let isFirst = true; ; isFirst = false) {
+  const check = async () => {
     const group = await withWriteStates(pool, await surveyGroup(pool, seeds));
     const findings = findGroupProblems(group);
-    const passing = findings.filter(mayPass);
-    const tookMs = clock.monotonicMs() - startMs;
-    const [example] = passing;
-    if (example !== undefined && (isFirst || tookMs < settlesWithinMs)) {
-      yield { type: 'waiting', missing: passing.length, example: example.message.replace(/\.$/, '') };
-      await delay(clock, pauseMs);
-      continue;
-    }
-    yield { type: 'group-checked', group, findings };
-    yield finishedWithoutMoves('check', !hasErrors(findings), tookMs);
-    return;
-  }
+    return {
+      group,
+      findings,
+      passing: findings.filter(mayPass).map(({ message }) => message.replace(/\.$/, '')),
+    };
+  };
+  const { group, findings } = await poll(check, {
+    clock,
+    pauseMs,
+    until: ({ passing }, { count, elapsedMs }) =>
+      passing.length === 0 || (count > 1 && elapsedMs >= settlesWithinMs),
+    onWait: ({ passing }) => stillWaiting(context, passing[0] as string, passing.length),
+  });
+  yield { type: 'group-checked', group, findings };
+  yield finishedWithoutMoves('check', !hasErrors(findings), clock.monotonicMs() - startMs);
 }

@@ -5,15 +5,16 @@ import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
+import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { inTurn } from '../../engine/take-turns.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { Context } from '../../runtime/context.ts';
 import { note, type TribEvent, unchanged, warning } from '../../runtime/events.ts';
-import { isOccupied, pause } from '../../runtime/wait-for-nodes.ts';
+import { isOccupied } from '../../runtime/wait-for-nodes.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
 import { type Cast, type CreateRequest, planCast } from './plan.ts';
 import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
@@ -33,13 +34,14 @@ interface Obstacles {
   readonly cluster?: Topology;
 }
 
-const lookEveryMs = 250;
+const pauseMs = 250;
 const maxShown = 10;
 
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
 export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
   const { clock, pool, joinTimeoutMs } = context;
-  for (let deadlineMs: number | undefined; ; await pause(context, lookEveryMs)) {
+  for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
+    if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
     let obstacles: Obstacles | undefined;
     try {
       const { nodes } = await surveyEach(pool, wanted.addresses);

@@ -5,21 +5,20 @@ import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
+import { type Context, joinLimits, stillWaiting } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { warning } from '../../runtime/events.ts';
-import { pause } from '../../runtime/wait-for-nodes.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
 import { survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
 const announcedTimeoutMs = 2000;
-const lookEveryMs = 100;
 
 /** Ends with a "finished" event. */
 export async function* runCreatePlan(
@@ -38,7 +37,7 @@ export async function* runCreatePlan(
   const given = nodesInPlan(plan).map(({ address }) => address);
   const made = await survey(context.pool, [plan.seed, ...given]);
   if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
-    yield* untilWritable(made, context);
+    await untilWritable(made, context);
   const findings = findProblems(made);
   yield { type: 'checked', topology: made, findings };
   const unreachable = await unreachableAnnounced(context, made);
@@ -77,20 +76,16 @@ function announcedNote(addresses: readonly string[]): TribEvent {
 }
 
 /** Waits until masters with min-replicas-to-write have their replicas. Throws a TribError ("timeout"). */
-async function* untilWritable(made: Topology, context: Context): AsyncGenerator<TribEvent, void> {
-  for (
-    const deadlineMs = context.clock.monotonicMs() + context.joinTimeoutMs;
-    ;
-    await pause(context, lookEveryMs)
-  ) {
-    const [example, ...others] = await lackingReplicas(context.pool, made);
-    if (example === undefined) return;
-    if (context.clock.monotonicMs() > deadlineMs)
-      throw new TribError('timeout', `The cluster was created, but ${example}.`, {
+async function untilWritable(made: Topology, context: Context): Promise<void> {
+  await poll(() => lackingReplicas(context.pool, made), {
+    ...joinLimits(context),
+    until: (reasons) => reasons.length === 0,
+    onWait: (reasons) => stillWaiting(context, reasons[0] as string, reasons.length),
+    giveUp: ([example]) =>
+      new TribError('timeout', `The cluster was created, but ${example}.`, {
         hint: `See: trib check ${seedsOf(made)}`,
-      });
-    yield { type: 'waiting', missing: 1 + others.length, example };
-  }
+      }),
+  });
 }
 
 /** A sentence without a full stop for each master that refuses writes until more of its replicas are in sync. */

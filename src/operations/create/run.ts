@@ -39,7 +39,7 @@ export function create(options: CreateOptions): AsyncGenerator<TribEvent, void> 
     };
     const { nodes: addresses, ifNotExists = false } = options;
     if (ifNotExists || options.waitForNodesMs !== undefined) refuseTooFew(addresses.length, request);
-    yield* waitForNodes(addresses, context);
+    await waitForNodes(addresses, context);
     if (ifNotExists) {
       // A fixed seed, so that a run continues with the placement of an interrupted one.
       yield* createIfMissing(

@@ -18,7 +18,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import { type TribEvent, unchanged, warning } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
@@ -36,18 +36,17 @@ export interface DelNodeOptions extends OperationOptions {
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const { pool, clock } = context;
     if (options.ifExists !== true) {
-      const topology = await whenSettled(() => survey(pool, options.seeds), clock);
+      const topology = await surveySettled(context, options.seeds);
       yield { type: 'surveyed', topology };
       yield* remove(topology, options.request(topology), context);
       return;
     }
-    const holders = slotHolders(await survey(pool, options.seeds));
+    const holders = slotHolders(await survey(context.pool, options.seeds));
     // The run before this one may remove the seed.
     const seeds = [...options.seeds, ...holders.filter(hasAddress).map(({ address }) => address)];
     yield* inTurn('del-node', holders, context, async function* () {
-      const topology = await whenSettled(() => survey(pool, seeds), clock);
+      const topology = await surveySettled(context, seeds);
       yield { type: 'surveyed', topology };
       const state = yield* removeIfPresent(topology, options.request(topology), context);
       if (state !== undefined) yield* unchanged('del-node', state, context.elapsedMs());

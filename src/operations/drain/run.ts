@@ -6,10 +6,10 @@ import { withContext } from '../../engine/with-context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { note } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { masterNamed } from '../../survey/named-node.ts';
-import { survey, surveyNow } from '../../survey/survey.ts';
+import { surveyNow } from '../../survey/survey.ts';
 import { type DrainRequest, planDrain } from './plan.ts';
 
 export interface DrainOptions extends SeededOptions {
@@ -19,10 +19,7 @@ export interface DrainOptions extends SeededOptions {
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = await whenSettled(
-      () => survey(context.pool, options.seeds, { settings: true }),
-      context.clock,
-    );
+    const topology = await surveySettled(context, options.seeds, { parts: { settings: true } });
     yield { type: 'surveyed', topology };
     const asked = options.request(topology);
     const request = { ...asked, nodeId: (await masterNamed(context.pool, topology, asked.nodeId)).id };

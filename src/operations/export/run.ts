@@ -5,20 +5,19 @@ import { type ClusterNode, hasAddress, nameOfNode, nodeById, type Topology } fro
 import { withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
-import { survey } from '../../survey/survey.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { layoutOf } from './plan.ts';
 
 export type ExportOptions = SeededOptions;
 
 /** Yields "exported". Ends with a "finished" event; `ok` unless `diff` would report a node. Throws a TribError. */
 export function exportLayout(options: ExportOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool, clock, elapsedMs }) {
-    const topology = await whenSettled(() => survey(pool, options.seeds), clock, 0);
+  return withContext(options, async function* (context) {
+    const topology = await surveySettled(context, options.seeds, { loadingMs: 0 });
     yield { type: 'exported', layout: layoutOf(topology) };
     const warnings = topology.nodes.flatMap((node) => warningAbout(node, topology) ?? []);
     for (const message of warnings) yield warning(message);
-    yield finishedWithoutMoves('export', warnings.length === 0, elapsedMs());
+    yield finishedWithoutMoves('export', warnings.length === 0, context.elapsedMs());
   });
 }
 

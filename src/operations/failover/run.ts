@@ -5,9 +5,9 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { finishedWithoutMoves, note, type TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
-import { survey, unlessSentinel } from '../../survey/survey.ts';
+import { unlessSentinel } from '../../survey/survey.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import type { PlacementRequest } from './plan-places.ts';
 import { failoverGroup, type GroupFailover } from './run-group.ts';
@@ -26,9 +26,7 @@ export interface FailoverOptions extends SeededOptions {
 export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     // A master that is loading may be the one to replace.
-    const topology = await unlessSentinel(
-      whenSettled(() => survey(context.pool, options.seeds), context.clock, 0),
-    );
+    const topology = await unlessSentinel(surveySettled(context, options.seeds, { loadingMs: 0 }));
     if (topology === undefined) {
       yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, context);
       return;

@@ -6,26 +6,20 @@ import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import { type Context, Interrupted, poll } from '../../runtime/context.ts';
+import { poll } from '../../core/poll.ts';
+import { type Context, joinLimits, stillWaiting } from '../../runtime/context.ts';
 
 /** Throws a TribError ("timeout"). */
-export async function untilRecovered(look: () => Promise<Topology>, context: Context): Promise<void> {
-  try {
-    await poll(
-      context,
-      async () => {
-        const example = whyNotYet(await look());
-        if (example !== undefined) context.emit({ type: 'waiting', missing: 1, example });
-        return example;
-      },
-      (reason) =>
-        new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
-          hint: 'To see why, use trib check.',
-        }),
-    );
-  } catch (error) {
-    if (!(error instanceof Interrupted)) throw error;
-  }
+export async function untilRecovered(surveyNow: () => Promise<Topology>, context: Context): Promise<void> {
+  const reason = await poll(async () => whyNotYet(await surveyNow()), {
+    ...joinLimits(context),
+    until: (why) => why === undefined,
+    onWait: (why) => stillWaiting(context, why as string),
+  });
+  if (reason === undefined || context.signal.aborted) return;
+  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
+    hint: 'To see why, use trib check.',
+  });
 }
 
 function whyNotYet(topology: Topology): string | undefined {

@@ -63,7 +63,7 @@ export function fix(options: FixOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, (context) => new Repair(context).run());
 }
 
-interface Look {
+interface Diagnosis {
   readonly topology: Topology;
   readonly findings: readonly Finding[];
   readonly facts: SlotFacts;
@@ -86,28 +86,31 @@ class Repair {
   async *run(): AsyncGenerator<TribEvent, void> {
     let before = '';
     for (let round = 1; ; round++) {
-      const look = await this.#look();
-      yield { type: 'checked', topology: look.topology, findings: look.findings };
-      const plan = besideMoves(planFix(look.topology, look.facts, this.#request(look)), look.moving.slots);
+      const diagnosis = await this.#diagnose();
+      yield { type: 'checked', topology: diagnosis.topology, findings: diagnosis.findings };
+      const plan = besideMoves(
+        planFix(diagnosis.topology, diagnosis.facts, this.#request(diagnosis)),
+        diagnosis.moving.slots,
+      );
       const steps = JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
-        yield* this.#end(look, plan);
+        yield* this.#end(diagnosis, plan);
         return;
       }
       before = steps;
-      if (this.#approved === undefined) yield* lossNotes(look.topology);
-      else refuseEscalation(plan, this.#approved, look.topology);
-      this.#approved ??= look.topology;
-      const finished = yield* this.#carryOut(plan, look, round === 1);
+      if (this.#approved === undefined) yield* lossNotes(diagnosis.topology);
+      else refuseEscalation(plan, this.#approved, diagnosis.topology);
+      this.#approved ??= diagnosis.topology;
+      const finished = yield* this.#carryOut(plan, diagnosis, round === 1);
       if (finished !== undefined && finished.outcome !== 'done') {
         yield { ...finished, ...this.#sums(), ok: finished.ok };
         return;
       }
-      if (isRecovering(look.topology)) await untilRecovered(() => this.#survey(), this.#context);
+      if (isRecovering(diagnosis.topology)) await untilRecovered(() => this.#survey(), this.#context);
     }
   }
 
-  #request({ moving }: Look): FixRequest {
+  #request({ moving }: Diagnosis): FixRequest {
     return {
       searchOwners: this.#context.searchOwners ?? false,
       withUnreachable: this.#context.withUnreachable ?? false,
@@ -124,12 +127,11 @@ class Repair {
     return survey(this.#context.pool, [...this.#context.seeds, ...known], { migrations: true });
   }
 
-  async #look(): Promise<Look> {
-    const look = (): Promise<Topology> => this.#survey();
+  async #diagnose(): Promise<Diagnosis> {
     const { topology, moving } =
       this.#context.includeMoving === true
-        ? { topology: await look(), moving: noMoves }
-        : await findExternalMigrations(this.#context, look);
+        ? { topology: await this.#survey(), moving: noMoves }
+        : await findExternalMigrations(this.#context, () => this.#survey());
     if (isRecovering(topology))
       return { topology, findings: findProblems(topology), facts: { keys: new Map() }, moving };
     const counted = await askSlotFacts(this.#context.pool, topology, true);
@@ -143,7 +145,7 @@ class Repair {
    */
   async *#carryOut(
     plan: Plan,
-    { topology }: Look,
+    { topology }: Diagnosis,
     first: boolean,
   ): AsyncGenerator<TribEvent, Finished | undefined> {
     const context = first
@@ -174,7 +176,7 @@ class Repair {
   }
 
   /** Reports what is left after the last round. */
-  async *#end({ topology, findings, facts, moving }: Look, plan: Plan): AsyncGenerator<TribEvent, void> {
+  async *#end({ topology, findings, facts, moving }: Diagnosis, plan: Plan): AsyncGenerator<TribEvent, void> {
     const judged = this.#context.judge?.(findings, topology) ?? findings;
     const healthy = !hasErrors(
       judged.filter((finding) => !this.#isAccepted(finding) && !isOfMoves(finding, moving.slots)),

@@ -13,7 +13,7 @@ import type { DatabaseKeys } from '../../protocol/text/info.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { note, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
+import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { refuseNewerSource } from '../../steps/import-keys/payload-check.ts';
 import { inspectSource, masterBehind, poolOfSource, refuseReplica } from '../../steps/import-keys/source.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
@@ -41,7 +41,7 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
     const { fromDb } = options;
     normalSelection({ fromDb });
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = yield* surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds, untilJoined());
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const sources = poolOfSource(context.pool, options);
     let source: Peer;

@@ -12,7 +12,7 @@ import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { note, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
+import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
@@ -33,7 +33,7 @@ const maxSlotsNamed = 5;
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     // Include a master that was added a moment ago.
-    const topology = yield* surveySettled(context, options.seeds, options.joinTimeoutMs);
+    const topology = await surveySettled(context, options.seeds, untilJoined(options.joinTimeoutMs));
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const asked = await withIds(await options.request(topology), topology, context);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));

@@ -1,4 +1,5 @@
 /** Replaces a node by a new one. */
+
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -6,9 +7,8 @@ import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
-import { survey } from '../../survey/survey.ts';
 import { surveyNewcomer } from '../add-node/run-newcomer.ts';
 import { planReplaceNode } from './plan.ts';
 
@@ -24,7 +24,7 @@ export interface ReplaceNodeOptions extends SeededOptions {
  */
 export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = await whenSettled(() => survey(context.pool, options.seeds), context.clock);
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const { id: oldId } = await nodeNamed(context.pool, topology, options.oldId(topology));
     const newcomer = await surveyNewcomer(context.pool, options.newNode);

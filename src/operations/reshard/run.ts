@@ -6,9 +6,8 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { whenSettled } from '../../survey/at-rest.ts';
+import { surveySettled } from '../../runtime/settle.ts';
 import { masterNamed } from '../../survey/named-node.ts';
-import { survey } from '../../survey/survey.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
 import { planRange, type RangeRequest } from './plan-range.ts';
 
@@ -25,7 +24,7 @@ export interface ReshardOptions extends SeededOptions {
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
 export function reshard(options: ReshardOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = await whenSettled(() => survey(context.pool, options.seeds), context.clock);
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const idOf: MasterIdOf = async (word) => (await masterNamed(context.pool, topology, word)).id;
     const asked = await options.request(topology, idOf);

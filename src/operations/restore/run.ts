@@ -14,7 +14,7 @@ import type { Context } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
+import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
@@ -46,7 +46,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     const choice = new Choice(options);
     const listing = await listFiles(options.dir, partial);
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = yield* surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds, untilJoined());
     yield { type: 'checked', topology, findings: findProblems(topology) };
     // planRestore refuses a cluster with an unreachable master.
     const masters = slotHolders(topology).filter(({ view }) => view !== undefined);

@@ -16,7 +16,7 @@ import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/w
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { admitPlanned } from './run-admission.ts';
 
 export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
@@ -53,7 +53,8 @@ export async function planSync(
   for await (const message of warningsOf(step, ends)) warn(message);
   if (step.until === 'cutover') {
     const node = step.source[0] as Address;
-    for (const message of await planCutover(ends, (read) => patiently(context, node, read))) warn(message);
+    for (const message of await planCutover(ends, (read) => retryUnavailable(context, node, read)))
+      warn(message);
   }
   if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
   if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);

@@ -11,7 +11,7 @@ import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
+import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { releaseCutovers } from '../../steps/sync-keys/checkpoint.ts';
 import { type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
 import { releaseNodes } from '../../steps/sync-keys/release.ts';
@@ -28,7 +28,7 @@ export type ReleaseOptions = OperationOptions & SourceAddress & Pick<SyncOptions
  */
 export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = yield* surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds, untilJoined());
     yield { type: 'checked', topology, findings: findProblems(topology) };
     refuseUnwritable(topology, 'syncing');
     const masters = slotHolders(topology).map(refTo);

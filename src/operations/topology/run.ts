@@ -60,7 +60,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
   return withContext(options, async function* (context) {
     const { layout } = options;
     const addresses = addressesIn(layout);
-    yield* waitForNodes(addresses, context);
+    await waitForNodes(addresses, context);
     if (options.ifNotExists === true) {
       const request = requestOf(options, layout.replicas ?? 0);
       yield* createIfMissing(
@@ -92,7 +92,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
 export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEvent, void> {
   const { layout, prune = false, moveOptions = defaultMoveOptions } = options;
   return withContext(options, async function* (context) {
-    yield* waitForNodes(addressesIn(layout), context);
+    await waitForNodes(addressesIn(layout), context);
     const found = await surveyLayout(context.pool, layout);
     if (found.cluster === undefined) {
       yield* make(found, context);
@@ -103,7 +103,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     const plan = planApplyLayout({ ...found, cluster }, { layout, prune, options: moveOptions });
     const finished = yield* runPlan(plan, cluster, context);
     if (finished.outcome === 'done' && plan.steps.length > 0) {
-      const pool = context.pool.impatient();
+      const pool = context.pool.withoutRetries();
       const now = await surveyLayout(pool, layout).finally(() => pool.close());
       yield* compare(layout, now);
     }

@@ -26,7 +26,7 @@ import type { OperationOptions } from '../../runtime/options.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { checkedParts, checkTopology } from '../check/run.ts';
 import { create } from '../create/run.ts';
-import { impatient, untilReady } from '../wait/run.ts';
+import { singleAttempt, untilReady } from '../wait/run.ts';
 import { untilGroupReady } from './run-group.ts';
 import { replaceEndedMasters } from './run-successors.ts';
 
@@ -162,8 +162,10 @@ export function untilServing(
   seeds: readonly Address[],
   options: OperationOptions,
 ): AsyncGenerator<TribEvent, void> {
-  return withContext({ ...options, client: impatient(options.client) }, async function* (context) {
-    const topology = yield* untilReady(context, {
+  // Ctrl-C takes effect when the start is complete.
+  const waiting = { ...options, signal: undefined, client: singleAttempt(options.client) };
+  return withContext(waiting, async function* (context) {
+    const topology = await untilReady(context, {
       seeds,
       for: ['ok', 'converged', 'replicas'],
       timeoutMs: readyTimeoutMs,

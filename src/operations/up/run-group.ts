@@ -5,6 +5,7 @@
 
 import { type Clock, delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
 import { passwordDirectives, sentinelPasswordLines } from '../../local/password.ts';
 import { type RunningNode, type StartRequest, startNodes } from '../../local/start.ts';
@@ -71,18 +72,18 @@ async function untilConnected(
   clock: Clock,
 ): Promise<void> {
   const pool = openPool({ credentials, tls: tls?.settings, clock });
-  const deadlineMs = clock.monotonicMs() + readyTimeoutMs;
-  try {
-    for (const { port } of replicas) {
-      while ((await askLocalServer(pool, { host: '127.0.0.1', port })).linkUp !== true) {
-        if (clock.monotonicMs() > deadlineMs)
-          throw new TribError('timeout', `The replica on port ${port} did not connect to its master.`);
-        await delay(clock, 10);
-      }
-    }
-  } finally {
-    pool.close();
-  }
+  const findUnlinked = async (): Promise<number | undefined> => {
+    for (const { port } of replicas)
+      if ((await askLocalServer(pool, { host: '127.0.0.1', port })).linkUp !== true) return port;
+    return undefined;
+  };
+  await poll(findUnlinked, {
+    clock,
+    timeoutMs: readyTimeoutMs,
+    pauseMs: 10,
+    until: (port) => port === undefined,
+    giveUp: (port) => new TribError('timeout', `The replica on port ${port} did not connect to its master.`),
+  }).finally(() => pool.close());
 }
 
 /** Yields events until all nodes know each other and all replicas are in sync, then those of a check. */
@@ -92,8 +93,9 @@ export async function* untilGroupReady(
 ): AsyncGenerator<TribEvent, void> {
   const seeds = sentinelsIn(nodes).map(addressOf);
   const conditions = ['ok', 'converged', 'replicas'] as const;
-  for await (const event of wait({ ...options, seeds, for: conditions, timeoutMs: readyTimeoutMs }))
-    if (event.type !== 'finished') yield event;
+  // Ctrl-C takes effect when the start is complete.
+  const waiting = wait({ ...options, signal: undefined, seeds, for: conditions, timeoutMs: readyTimeoutMs });
+  for await (const event of waiting) if (event.type !== 'finished') yield event;
   for await (const event of check({ ...options, seeds })) {
     if (event.type === 'group-checked') yield event;
     if (event.type === 'finished' && !event.ok)

@@ -15,21 +15,20 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { isRunning } from '../../local/process.ts';
 import { addressOf, type LocalCluster } from '../../local/state.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isMasterAlready } from '../../protocol/text/server-replies.ts';
-import type { Context } from '../../runtime/context.ts';
-import { defaultJoinTimeoutMs } from '../../runtime/context.ts';
+import { type Context, defaultJoinTimeoutMs, stillWaiting } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { note, warning } from '../../runtime/events.ts';
 import type { OperationOptions } from '../../runtime/options.ts';
-import { pause } from '../../runtime/wait-for-nodes.ts';
 import { askLocalServer } from '../../survey/sentinels.ts';
 import { survey } from '../../survey/survey.ts';
 
-const lookEveryMs = 100;
+const pauseMs = 100;
 
 /** Returns when no running server replicates one that has ended. Throws a TribError. */
 export function replaceEndedMasters(
@@ -46,38 +45,53 @@ export function replaceEndedMasters(
       yield lossWarning('all servers');
       return;
     }
-    const deadlineMs = context.clock.monotonicMs() + nodeTimeoutMs + defaultJoinTimeoutMs;
-    for (; ; await pause(context, lookEveryMs)) {
-      // Sentinels promote a replica themselves.
-      const topology = cluster.masterName === undefined ? await survey(context.pool, running) : undefined;
-      const masters =
-        topology === undefined ? [] : slotHolders(topology).filter(({ address }) => hasEnded(address));
-      const views = await Promise.all(running.map((address) => askLocalServer(context.pool, address)));
-      const followed =
-        masters.find(({ id }) =>
-          topology?.nodes.some((node) => node.masterId === id && !hasEnded(node.address)),
-        )?.address ?? views.map(({ master }) => master).find(hasEnded);
-      if (followed === undefined) {
-        for (const master of masters) yield lossWarning(nameOfNode(master));
-        return;
-      }
-      const example = `no replica has taken over from ${formatAddress(followed)}`;
-      if (context.clock.monotonicMs() > deadlineMs)
-        throw new TribError('timeout', `No server was restarted: ${example}, which would return empty.`, {
+    const { masters } = await poll(() => findOrphans(cluster, running, hasEnded, context), {
+      clock: context.clock,
+      signal: context.signal,
+      timeoutMs: nodeTimeoutMs + defaultJoinTimeoutMs,
+      pauseMs,
+      until: ({ reason }) => reason === undefined,
+      onWait: async ({ topology, masters, reason }) => {
+        stillWaiting(context, reason as string);
+        if (topology !== undefined) await promoteOne(topology, masters, context);
+      },
+      giveUp: ({ reason }) =>
+        new TribError('timeout', `No server was restarted: ${reason}, which would return empty.`, {
           hint: 'To see why, use trib status.',
-        });
-      yield { type: 'waiting', missing: 1, example };
-      if (topology !== undefined) yield* promoteOne(topology, masters, context);
-    }
+        }),
+    });
+    for (const master of masters) yield lossWarning(nameOfNode(master));
   });
 }
 
+/** `masters`: those with slots that have ended. `reason`: set while a running server replicates one that has ended. */
+async function findOrphans(
+  { masterName }: LocalCluster,
+  running: readonly Address[],
+  hasEnded: (address: Address | undefined) => boolean,
+  { pool }: Context,
+) {
+  // Sentinels promote a replica themselves.
+  const topology = masterName === undefined ? await survey(pool, running) : undefined;
+  const masters =
+    topology === undefined ? [] : slotHolders(topology).filter(({ address }) => hasEnded(address));
+  const views = await Promise.all(running.map((address) => askLocalServer(pool, address)));
+  const followed =
+    masters.find(({ id }) => topology?.nodes.some((node) => node.masterId === id && !hasEnded(node.address)))
+      ?.address ?? views.map(({ master }) => master).find(hasEnded);
+  return {
+    topology,
+    masters,
+    reason: followed && `no replica has taken over from ${formatAddress(followed)}`,
+  };
+}
+
 /** No vote is needed, and there may be no majority for one: the process of the master is known to have ended. */
-async function* promoteOne(
+async function promoteOne(
   topology: Topology,
   masters: readonly ClusterNode[],
-  { pool }: Context,
-): AsyncGenerator<TribEvent, void> {
+  { pool, emit }: Context,
+): Promise<void> {
   // Wait until the last promotion has propagated, so that no shard gets two.
   if (!allAgreeAboutSlots(viewsOf(topology))) return;
   const offsetOf = ({ view }: ClusterNode): number => view?.replication.offset ?? 0;
@@ -89,7 +103,7 @@ async function* promoteOne(
     // It refuses if it has just been elected.
     const [reply] = await pool.at(best).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
     const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
-    if (!(reply instanceof ReplyError)) yield note(message);
+    if (!(reply instanceof ReplyError)) emit(note(message));
     else if (!isMasterAlready(reply.message)) throw refusal(best.address, ['CLUSTER', 'FAILOVER'], reply);
     return;
   }

@@ -22,7 +22,7 @@ export async function compareBackup(
     findings.strayKeys += file.strayKeys;
     for await (const { keys } of readKeysOf(file)) {
       const saved = keys.flatMap((key) => scope.fromSource(key) ?? []);
-      const found = await reading.patiently(() => readKeys(target, saved));
+      const found = await reading.retry(() => readKeys(target, saved));
       for (const [index, entry] of saved.entries()) {
         inFiles.add(entry);
         const copy = found[index] as ReadKey;

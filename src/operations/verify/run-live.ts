@@ -43,7 +43,7 @@ export async function compareLive(
   const compare = async (keys: readonly (SizedKey & Partial<Suspect>)[]): Promise<Suspect[]> => {
     const differing: Suspect[] = [];
     for (const portion of portionsOf(keys, keysAtOnce)) {
-      const [onSource, onTarget] = await reading.patiently(() =>
+      const [onSource, onTarget] = await reading.retry(() =>
         Promise.all([readKeys(source, portion), readKeys(target, portion)]),
       );
       for (const [index, key] of portion.entries()) {
@@ -84,8 +84,8 @@ export async function compareLive(
   async function* keysToCompare(): AsyncGenerator<SizedKey[], void> {
     for (const side of [source, target]) {
       for await (const listed of oneAhead(reading.keysOf(side))) {
-        const names = side === source ? listed : await reading.patiently(() => absentFrom(source, listed));
-        yield await reading.patiently(() => sizesOf(side, names));
+        const names = side === source ? listed : await reading.retry(() => absentFrom(source, listed));
+        yield await reading.retry(() => sizesOf(side, names));
       }
     }
   }

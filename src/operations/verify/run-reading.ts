@@ -3,7 +3,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
@@ -29,16 +29,20 @@ export class Reading {
   }
 
   /** Throws a TribError, or Interrupted. */
-  patiently<T>(read: () => Promise<T>): Promise<T> {
-    return patiently(this.#context, this.#sets[0]?.shards[0]?.address as Address, async (isRepeated) => {
-      if (isRepeated) await Promise.all(this.#sets.map((data) => data.look()));
-      return read();
-    });
+  retry<T>(read: () => Promise<T>): Promise<T> {
+    return retryUnavailable(
+      this.#context,
+      this.#sets[0]?.shards[0]?.address as Address,
+      async (isRepeated) => {
+        if (isRepeated) await Promise.all(this.#sets.map((data) => data.survey()));
+        return read();
+      },
+    );
   }
 
   async *keysOf(data: DataSet): AsyncGenerator<KeyName[], void> {
     const lister = new KeyLister(data, this.#scope);
-    const next = (): Promise<KeyName[] | undefined> => this.patiently(() => lister.next());
+    const next = (): Promise<KeyName[] | undefined> => this.retry(() => lister.next());
     for (let names = await next(); names !== undefined; names = await next()) {
       yield names;
       this.count(names.length);

@@ -1,12 +1,13 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
 
-import { pollFor } from '../../core/clock.ts';
+import { Interrupted } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import type { Selection } from '../../core/selection.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type Context, Interrupted } from '../../runtime/context.ts';
+import type { Context } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
 import type { SeededOptions } from '../../runtime/options.ts';
 import { type Ends, openDataSet, withEnds } from '../../steps/sync-keys/ends.ts';
@@ -90,12 +91,12 @@ async function withSource(ends: Ends, findings: Findings, context: Context & Ver
     context,
   );
   if (functions) {
-    let differences: LibraryDifference[] = [];
-    await pollFor(context.clock, { timeoutMs: maxLagMs, pauseMs: libraryPauseMs }, async () => {
-      differences = await reading.patiently(async () =>
-        compareLibraries(merged(await librariesOn(ends.source)), ends),
-      );
-      return differences.length === 0 || undefined;
+    const compare = async () => compareLibraries(merged(await librariesOn(ends.source)), ends);
+    const differences = await poll(() => reading.retry(compare), {
+      clock: context.clock,
+      timeoutMs: maxLagMs,
+      pauseMs: libraryPauseMs,
+      until: (found) => found.length === 0,
     });
     addLibraries(differences, findings);
   }
@@ -117,7 +118,7 @@ async function withBackup(dir: string, findings: Findings, context: Context & Ve
     warnOf(clockWarnings(ends.target.clocks, 'the target'), context);
     const reading = new Reading([ends.target], ends.scope, context);
     if (context.functions !== false)
-      addLibraries(await reading.patiently(() => compareLibraries(librariesIn(files), ends)), findings);
+      addLibraries(await reading.retry(() => compareLibraries(librariesIn(files), ends)), findings);
     await compareBackup(files, ends, findings, reading);
   } finally {
     ends.target.close();

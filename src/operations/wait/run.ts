@@ -8,11 +8,11 @@ import type { ClientOptions } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/readiness.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { growing, poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { isLoading } from '../../protocol/text/server-replies.ts';
-import type { Context } from '../../runtime/context.ts';
+import { type Context, stillWaiting } from '../../runtime/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
 import type { OperationOptions, SeededOptions } from '../../runtime/options.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
@@ -25,10 +25,8 @@ export interface WaitOptions extends SeededOptions {
   readonly timeoutMs: number;
 }
 
-const firstPauseMs = 20;
-const longestPauseMs = 500;
 /** Reply timeout of a node, so that one that hangs does not use up the whole time. */
-const patienceMs = 2000;
+const replyTimeoutMs = 2000;
 const maxShown = 10;
 
 interface Missing {
@@ -41,72 +39,65 @@ interface Missing {
  * for unreachable nodes.
  */
 export function wait(options: WaitOptions): AsyncGenerator<TribEvent, void> {
-  return withContext({ ...options, client: impatient(options.client) }, async function* (context) {
-    yield* untilReady(context, options);
+  return withContext({ ...options, client: singleAttempt(options.client) }, async function* (context) {
+    await untilReady(context, options);
     yield finishedWithoutMoves('wait', true, context.elapsedMs());
   });
 }
 
 /** Each round tries a node once. */
-export function impatient(client: OperationOptions['client']): Partial<ClientOptions> {
-  return { ...client, patienceMs: 0, connectTimeoutMs: patienceMs };
+export function singleAttempt(client: OperationOptions['client']): Partial<ClientOptions> {
+  return { ...client, retryTimeoutMs: 0, connectTimeoutMs: replyTimeoutMs };
 }
 
 /** Like `wait`, without its "finished" event. Returns the cluster as it was when it was ready; undefined for a group. */
-export async function* untilReady(
-  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
+export async function untilReady(
+  context: Context,
   options: Pick<WaitOptions, 'seeds' | 'for' | 'timeoutMs'> & { readonly survey?: SurveyOptions },
-): AsyncGenerator<TribEvent, Topology | undefined> {
-  const startMs = clock.monotonicMs();
-  let goals: Goals & GroupGoals = new Map();
-  for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(pauseMs * 1.5, longestPauseMs)) {
-    const look = await lookAt(pool, options, goals);
-    goals = look.goals;
-    const elapsedMs = clock.monotonicMs() - startMs;
-    const [example] = look.missing;
-    if (example === undefined) return look.topology;
-    if (elapsedMs >= options.timeoutMs) throw notReady(look.missing, options.timeoutMs);
-    yield { type: 'waiting', missing: look.missing.length, example: example.what };
-    await delay(clock, Math.max(1, Math.min(pauseMs, options.timeoutMs - elapsedMs)));
-  }
+): Promise<Topology | undefined> {
+  const { pool, clock, signal } = context;
+  const goals = new Map<string, number>();
+  const { topology } = await poll(() => findMissing(pool, options, goals), {
+    clock,
+    signal,
+    timeoutMs: options.timeoutMs,
+    pauseMs: growing(20, 500, 1.5),
+    until: ({ missing }) => missing.length === 0,
+    onWait: ({ missing }) => stillWaiting(context, missing[0]?.what as string, missing.length),
+    giveUp: ({ missing }) => notReady(missing, options.timeoutMs),
+  });
+  return topology;
 }
 
-interface Look {
-  readonly missing: readonly Missing[];
-  readonly goals: Goals & GroupGoals;
-  readonly topology?: Topology;
-}
-
-async function lookAt(
+/** Adds to `goals`. */
+async function findMissing(
   pool: ClientPool,
   { seeds, for: wanted, survey: more }: Parameters<typeof untilReady>[1],
-  goals: Goals & GroupGoals,
-): Promise<Look> {
+  goals: Map<string, number>,
+): Promise<{ readonly missing: readonly Missing[]; readonly topology?: Topology }> {
+  const missingIn = (find: (condition: Condition) => readonly string[]): Missing[] =>
+    wanted.flatMap((condition) => find(condition).map((what) => ({ condition, what })));
+  // Keep the first offset of each master as the goal: under writes a replica never reaches the latest one.
+  const addGoals = (offsets: Goals | GroupGoals): void => {
+    for (const [master, offset] of offsets) if (!goals.has(master)) goals.set(master, offset);
+  };
   try {
     const topology = await unlessSentinel(
-      survey(pool, seeds, { ...more, timeoutMs: patienceMs, anyCluster: true }),
+      survey(pool, seeds, { ...more, timeoutMs: replyTimeoutMs, anyCluster: true }),
     );
     if (topology === undefined) {
-      const group = await surveyGroup(pool, seeds, patienceMs);
-      const marks = new Map([...groupGoalsOf(group), ...goals]);
-      const missing = wanted.flatMap((condition) =>
-        missingInGroup(condition, group, marks).map((what) => ({ condition, what })),
-      );
-      return { missing, goals: marks };
+      const group = await surveyGroup(pool, seeds, replyTimeoutMs);
+      addGoals(groupGoalsOf(group));
+      return { missing: missingIn((condition) => missingInGroup(condition, group, goals)) };
     }
-    // Keep the first offset of each master as the goal: under writes a replica never reaches the latest one.
-    const marks = new Map([...goalsOf(topology), ...goals]);
-    const missing = wanted.flatMap((condition) =>
-      missingFor(condition, topology, marks).map((what) => ({ condition, what })),
-    );
-    return { missing, goals: marks, topology };
+    addGoals(goalsOf(topology));
+    return { missing: missingIn((condition) => missingFor(condition, topology, goals)), topology };
   } catch (error) {
     const isTemporary =
       error instanceof ConnectionLost ||
       (error instanceof TribError && (error.code === 'timeout' || isLoading(error.message)));
     if (!isTemporary) throw error;
-    const what = error.message.replace(/\.$/, '');
-    return { missing: wanted.map((condition) => ({ condition, what })), goals };
+    return { missing: missingIn(() => [error.message.replace(/\.$/, '')]) };
   }
 }
 

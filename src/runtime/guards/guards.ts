@@ -10,7 +10,7 @@ export class Guards {
   readonly #guards = new Map<string, TargetGuard>();
 
   constructor(pool: ClientPool, options: GuardOptions) {
-    this.#pool = pool.impatient();
+    this.#pool = pool.withoutRetries();
     this.#options = options;
   }
 

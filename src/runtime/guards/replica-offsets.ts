@@ -11,7 +11,7 @@ import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
 /** A replica that hangs delays one query by this time; it is not asked again before it has replied. */
-const patienceMs = 100;
+const replyTimeoutMs = 100;
 
 interface Replica extends Peer {
   /** Its last INFO replication; undefined if it is unreachable. */
@@ -49,7 +49,7 @@ export class ReplicaOffsets {
   async ask(master: InfoFields): Promise<LiveReplica[]> {
     const replicas = [...this.#replicas.values()];
     const asked = replicas.filter(({ isAsked }) => isAsked !== true).map((replica) => this.#update(replica));
-    if (asked.length > 0) await within(this.#pool.clock, patienceMs, Promise.all(asked));
+    if (asked.length > 0) await within(this.#pool.clock, replyTimeoutMs, Promise.all(asked));
     return replicas.flatMap(({ address, info }) => {
       const offsets = [acknowledgedBy(address, master), info && appliedBy(info, master)];
       const known = offsets.filter((offset) => offset !== undefined);

@@ -2,8 +2,8 @@
  * Looks on a target for a random sample of the keys that it has acknowledged.
  *
  * Clients delete keys at any time, so a missing key proves little. But only moments pass between the last sight of a key
- * on its source and the look on its target. The keys that were there are asked for again after the same time, which shows
- * how many vanish by themselves. Far more missing keys at the first look than at the second are a loss.
+ * on its source and the check on its target. The keys that were there are asked for again after the same time, which shows
+ * how many vanish by themselves. Far more missing keys at the first check than at the second are a loss.
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
@@ -17,10 +17,10 @@ import { askPresence, type Presence, type SeenKey } from '../../survey/key-prese
 export const sampleSize = 2000;
 /** A difference with a lower chance is a loss. */
 export const lossChance = 1e-6;
-/** One DEL can remove any number of keys of one slot, so a loss must show in this many slots or separate looks. */
+/** One DEL can remove any number of keys of one slot, so a loss must show in this many slots or separate checks. */
 const fewestPlaces = 5;
 const fewestOfTotalLoss = 50;
-/** The longest wait for a second look. If more time has passed before the first, the second counts for less. */
+/** The longest wait for a second check. If more time has passed before the first, the second counts for less. */
 const longestWindowMs = 2000;
 
 export function shareOf({ present, missing }: Presence): Share {
@@ -36,12 +36,12 @@ export class SpotCheck {
   #picked = 0;
   #places = 0;
   #toSkip: number;
-  readonly #looks = new Set<Promise<void>>();
+  readonly #checks = new Set<Promise<void>>();
   readonly #controls = new Map<Timer, Promise<void>>();
-  /** The first and the second looks. */
+  /** The first and the second checks. */
   arrivals: Share = noShare;
   control: Share = noShare;
-  /** The keys that the target had at the first look, and those that it lacked. */
+  /** The keys that the target had at the first check, and those that it lacked. */
   readonly present: SeenKey[] = [];
   readonly missing: SeenKey[] = [];
   /** The user may not look for keys on the source or the target. */
@@ -62,7 +62,7 @@ export class SpotCheck {
   }
 
   get hasFoundLoss(): boolean {
-    // If no key arrives, only the few that clients write again are there for a second look.
+    // If no key arrives, only the few that clients write again are there for a second check.
     const isTotal = this.missing.length >= Math.max(fewestOfTotalLoss, 10 * this.present.length);
     return this.#places >= fewestPlaces && (isTotal || chanceOf(this.arrivals, this.control) < lossChance);
   }
@@ -93,14 +93,14 @@ export class SpotCheck {
   /** Looks, beside the work, for keys that existed at the monotonic time `seenMs` and were acknowledged since. */
   expect(keys: readonly SeenKey[], seenMs: number): void {
     if (keys.length === 0) return;
-    const looking = this.look(keys).then(({ present }) => {
-      this.#looks.delete(looking);
+    const checking = this.check(keys).then(({ present }) => {
+      this.#checks.delete(checking);
       this.compareWith(present, this.#clock.monotonicMs() - seenMs);
     });
-    this.#looks.add(looking);
+    this.#checks.add(checking);
   }
 
-  async look(keys: readonly SeenKey[]): Promise<Presence> {
+  async check(keys: readonly SeenKey[]): Promise<Presence> {
     const found = await this.#ask(keys);
     this.present.push(...found.present);
     this.missing.push(...found.missing);
@@ -128,9 +128,9 @@ export class SpotCheck {
     );
   }
 
-  /** Waits for the first looks, and for the second ones if they can matter. */
+  /** Waits for the first checks, and for the second ones if they can matter. */
   async settle(): Promise<void> {
-    await Promise.all(this.#looks);
+    await Promise.all(this.#checks);
     if (this.missing.length > 0) await Promise.all(this.#controls.values());
   }
 

@@ -8,8 +8,9 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
-import { delay, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { messageOf, type TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -22,14 +23,14 @@ import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { SpotCheck } from './spot-check.ts';
 import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
 
-/** Limits of what was sent, but is not confirmed by a look at the master and one of its replicas. */
+/** Limits of what was sent, but is not confirmed by a check at the master and one of its replicas. */
 const maxPendingKeys = 2000;
 const maxPendingBytes = 16_000_000;
 /** The limit near maxmemory, where each key may evict another. */
 const maxPendingKeysNearLimit = 200;
-/** The limit holds this many batches, so that sending goes on during a look. */
+/** The limit holds this many batches, so that sending goes on during a check. */
 const batchesPerLimit = 4;
-const lookEveryMs = 20;
+const checkEveryMs = 20;
 const listReplicasEveryMs = 1000;
 /** After Ctrl-C, open slots are finished only if the replicas keep up. */
 const timeoutAfterInterruptMs = 2000;
@@ -45,7 +46,7 @@ export interface GuardOptions extends SafetyOptions {
 /** The step that waits for the guard. */
 export interface Caller {
   readonly emit: (event: TribEvent) => void;
-  readonly signal: AbortSignal | undefined;
+  readonly signal: AbortSignal;
   /** Aborted when a replica has replaced an end of the move. */
   readonly lost?: AbortController | undefined;
 }
@@ -70,16 +71,16 @@ export class TargetGuard {
   readonly #options: GuardOptions;
   readonly #offsets: ReplicaOffsets;
   #pending: Pending[] = [];
-  /** The state at the last look at which the node was a master. */
+  /** The state at the last check at which the node was a master. */
   #info: InfoFields | undefined;
   #memory: Memory = memoryOf(new Map());
   #replicas: readonly LiveReplica[] = [];
   #lagBytes = 0;
   #isMaster = true;
-  #looking: Promise<void> | undefined;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #checking: Promise<void> | undefined;
+  #checkedMs = Number.NEGATIVE_INFINITY;
   #listedMs = Number.NEGATIVE_INFINITY;
-  #keysSinceLook = 0;
+  #keysSinceCheck = 0;
   #hasLostReplicas = false;
   #behind: ReplicasBehind | undefined;
   evictedKeys = 0;
@@ -99,8 +100,8 @@ export class TargetGuard {
     return this.#maxPendingKeys / batchesPerLimit;
   }
 
-  get isLookDue(): boolean {
-    return this.#nowMs - this.#lookedMs > lookEveryMs || this.#keysSinceLook >= this.#maxPendingKeys / 2;
+  get isCheckDue(): boolean {
+    return this.#nowMs - this.#checkedMs > checkEveryMs || this.#keysSinceCheck >= this.#maxPendingKeys / 2;
   }
 
   /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
@@ -135,7 +136,7 @@ export class TargetGuard {
     const startMs = this.#nowMs;
     await this.#until(caller, () => {
       // Anything may have changed during a pause.
-      if (this.#lookedMs < startMs - 2 * lookEveryMs) return false;
+      if (this.#checkedMs < startMs - 2 * checkEveryMs) return false;
       const stop = this.overflow ?? this.loss;
       if (stop !== undefined) throw stop;
       if (!this.#hasRoomFor(count)) return false;
@@ -146,9 +147,9 @@ export class TargetGuard {
       return await transmit();
     } finally {
       pending.isSent = true;
-      this.#keysSinceLook += count;
-      // If it fails, the next batch has to wait for a look, and gets the error.
-      if (this.isLookDue) this.look().catch(ifFailed(undefined));
+      this.#keysSinceCheck += count;
+      // If it fails, the next batch has to wait for a check, and gets the error.
+      if (this.isCheckDue) this.check().catch(ifFailed(undefined));
     }
   }
 
@@ -160,11 +161,11 @@ export class TargetGuard {
   }
 
   /** Queries the master and its replicas, unless that is under way. Throws a ConnectionLost. */
-  look(): Promise<void> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined;
+  check(): Promise<void> {
+    this.#checking ??= this.#check().finally(() => {
+      this.#checking = undefined;
     });
-    return this.#looking;
+    return this.#checking;
   }
 
   get #nowMs(): number {
@@ -191,14 +192,16 @@ export class TargetGuard {
     const name = formatAddress(this.address);
     let behindSinceMs: number | undefined;
     let isReported = false;
-    for (let looks = 0; !isReady(); looks++) {
+    const check = async ({ count }: Attempt): Promise<boolean> => {
+      if (count > 1) await within(clock, reportAfterMs, this.check());
+      if (isReady()) return true;
       if (lost?.signal.aborted === true)
         throw new ConnectionLost(`The move to ${name} was ended by a failover.`);
       // Batches that are still on their way are not the fault of a replica.
       const isBehind = this.#pending.some(({ offset }) => offset !== undefined);
       behindSinceMs = isBehind ? (behindSinceMs ?? this.#nowMs) : undefined;
       const waitedMs = this.#nowMs - (behindSinceMs ?? this.#nowMs);
-      if (waitedMs > replicaTimeoutMs || (signal?.aborted === true && waitedMs > timeoutAfterInterruptMs))
+      if (waitedMs > replicaTimeoutMs || (signal.aborted && waitedMs > timeoutAfterInterruptMs))
         this.#behind ??= new ReplicasBehind(
           this.address,
           this.#replicas.map(({ address }) => address),
@@ -210,26 +213,26 @@ export class TargetGuard {
         const reason = `waiting up to ${replicaTimeoutMs / 1000} s for a replica of ${name} to catch up`;
         emit({ type: 'retrying', node: this.address, reason });
       }
-      if (looks > 1) await delay(clock, Math.min(looks - 1, lookEveryMs));
-      await within(clock, reportAfterMs, this.look());
-    }
+      return false;
+    };
+    await poll(check, { clock, pauseMs: (pauses) => Math.min(pauses - 1, checkEveryMs) });
     if (!this.#hasLostReplicas) return;
     this.#hasLostReplicas = false;
     emit(note(`${name} no longer has a live replica.`));
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     const sent = this.#pending.filter(({ isSent }) => isSent);
-    this.#keysSinceLook = 0;
+    this.#keysSinceCheck = 0;
     const info = await this.#askMaster();
     this.#isMaster = info.get('role') !== 'slave';
     const memory = memoryOf(info);
     // A restart or CONFIG RESETSTAT resets the counter.
-    if (Number.isFinite(this.#lookedMs))
+    if (Number.isFinite(this.#checkedMs))
       this.evictedKeys += Math.max(0, memory.evictedKeys - this.#memory.evictedKeys);
     this.#memory = memory;
     if (this.#isMaster) await this.#confirm(sent, info);
-    this.#lookedMs = this.#nowMs;
+    this.#checkedMs = this.#nowMs;
   }
 
   async #askMaster(): Promise<InfoFields> {

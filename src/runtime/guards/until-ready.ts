@@ -3,7 +3,7 @@ import { ConnectionLost } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { poll, type StepContext } from '../context.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context.ts';
 
 /**
  * A master refuses clients for some seconds after it has joined, but takes slots anyway. Does not wait if the source
@@ -17,18 +17,14 @@ export async function untilTargetServes(
   const name = formatAddress(target.address);
   const isDown = async (client: NodeClient): Promise<boolean> =>
     String(await client.demand(['CLUSTER', 'INFO'], { repeatable: true })).includes('cluster_state:fail');
-  await poll(
-    context,
-    async () => {
-      if (!(await isDown(target)) || (await isDown(source))) return undefined;
-      context.emit({ type: 'waiting', missing: 1, example: `${name} does not serve clients yet` });
-      return name;
-    },
-    () =>
-      new TribError('timeout', `${name} refuses clients (CLUSTERDOWN), so no slot was moved to it.`, {
-        hint: `To find the cause, run trib check ${name}`,
-      }),
-  );
+  const giveUp = () =>
+    new TribError('timeout', `${name} refuses clients (CLUSTERDOWN), so no slot was moved to it.`, {
+      hint: `To find the cause, run trib check ${name}`,
+    });
+  await waitFor(context, giveUp, async () => {
+    if (!(await isDown(target)) || (await isDown(source))) return undefined;
+    return stillWaiting(context, `${name} does not serve clients yet`);
+  });
 }
 
 /** Waits for the replicas of all masters that received keys. The account covers masters that have failed. */

@@ -4,11 +4,12 @@
  * Half-moved slots alone prove nothing, since the tool may have died. There must also be a client whose last commands
  * belong to a move, and which continues with them or changes the slots during the check.
  */
+
 import { ifFailed } from '../../client/command.ts';
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
-import { pollFor } from '../../core/clock.ts';
+import { poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type ListedClient, parseClients } from '../../protocol/text/client-list.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
@@ -61,10 +62,8 @@ async function findMover(
   const [first] = suspects;
   if (first === undefined) return undefined;
   const before = await stateOf(context, node, open);
-  const hasChanged = async (): Promise<true | undefined> =>
-    hasMoved(before, await stateOf(context, node, open)) || undefined;
-  if (await pollFor(clock, { timeoutMs: watchMs, pauseMs }, hasChanged))
-    return { node, address: first.address };
+  const hasChanged = async (): Promise<boolean> => hasMoved(before, await stateOf(context, node, open));
+  if (await poll(hasChanged, { clock, timeoutMs: watchMs, pauseMs })) return { node, address: first.address };
   if (besideJobs) return undefined;
   const busy = (await listClients({ pool }, node)).find(
     ({ id, idleSeconds, command }) =>

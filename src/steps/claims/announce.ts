@@ -1,7 +1,8 @@
 /** Waits until nodes know the owner of slots, and notifies those that the cluster bus does not reach. */
+
 import type { NodeClient } from '../../client/node-client.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -12,12 +13,12 @@ import { introduce } from '../meet/run.ts';
 
 /** How long to wait for the cluster bus before a MEET speeds it up, and before SETSLOT notifies the node. */
 const nudgeAfterMs = 200;
-const busPatienceMs = 1000;
+const busTimeoutMs = 1000;
 /**
  * How long to wait until a node knows the owner's epoch: slots cannot move between nodes with different epochs of
  * each other.
  */
-const epochPatienceMs = 10_000;
+const epochTimeoutMs = 10_000;
 const pauseMs = 25;
 
 /** A node that cannot be notified does not fail the step: a later step checks whether all agree. */
@@ -66,23 +67,27 @@ class Announcement {
   }
 
   async run(): Promise<'done' | 'already'> {
-    const { clock } = this.#context;
-    const startMs = clock.monotonicMs();
     let nudged = false;
-    for (let rounds = 1; ; rounds++) {
-      const waitedMs = clock.monotonicMs() - startMs;
+    const announce = async ({ count, elapsedMs }: Attempt): Promise<'done' | 'already' | undefined> => {
       const lines = await fetchNodes(this.#client);
       const seen = lines.find(({ id }) => id === this.#owner.id);
-      const outcome = await this.#notify(lines, seen, waitedMs > busPatienceMs);
+      const outcome = await this.#notify(lines, seen, elapsedMs > busTimeoutMs);
       const knowsEpoch = seen !== undefined && seen.configEpoch >= this.#epoch;
-      if (outcome === 'up to date' && knowsEpoch) return rounds === 1 ? 'already' : 'done';
-      if (waitedMs > epochPatienceMs) return 'done';
-      if (!nudged && waitedMs > nudgeAfterMs) {
+      if (outcome === 'up to date' && knowsEpoch) return count === 1 ? 'already' : 'done';
+      if (!nudged && elapsedMs > nudgeAfterMs) {
         nudged = true;
         await introduce([[this.#owner, this.#node]], this.#context);
       }
-      await delay(clock, pauseMs);
-    }
+      return undefined;
+    };
+    return (
+      (await poll(announce, {
+        clock: this.#context.clock,
+        timeoutMs: epochTimeoutMs,
+        triesAfterTimeout: true,
+        pauseMs,
+      })) ?? 'done'
+    );
   }
 
   /** Sends what the cluster bus does not deliver: a node ignores claims to slots that it imports. */

@@ -14,7 +14,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
 
@@ -78,21 +78,18 @@ async function untilClaimed(
   slots: readonly number[],
   context: StepContext,
 ): Promise<void> {
-  await poll(
-    context,
-    async () => {
-      const known = SlotSet.fromRanges(
-        (await fetchNodes(client)).find(({ id }) => id === owner.id)?.slots ?? [],
-      );
-      return slots.every((slot) => known.has(slot)) ? undefined : 'unknown';
-    },
-    () =>
-      new TribError(
-        'timeout',
-        `${formatAddress(client.address)} does not accept that slots belong to ${formatAddress(owner.address)}.`,
-        { hint: 'All nodes must reach each other. To find broken links, use trib check.' },
-      ),
-  );
+  const giveUp = () =>
+    new TribError(
+      'timeout',
+      `${formatAddress(client.address)} does not accept that slots belong to ${formatAddress(owner.address)}.`,
+      { hint: 'All nodes must reach each other. To find broken links, use trib check.' },
+    );
+  await waitFor(context, giveUp, async () => {
+    const known = SlotSet.fromRanges(
+      (await fetchNodes(client)).find(({ id }) => id === owner.id)?.slots ?? [],
+    );
+    return slots.every((slot) => known.has(slot)) ? undefined : 'unknown';
+  });
 }
 
 /**
@@ -101,18 +98,15 @@ async function untilClaimed(
  */
 async function untilPonged(client: NodeClient, otherId: string, context: StepContext): Promise<void> {
   const heard = new Set<number>();
-  await poll(
-    context,
-    async () => {
-      const line = (await fetchNodes(client)).find(({ id }) => id === otherId);
-      heard.add(line?.pongReceivedMs ?? 0);
-      return heard.size > 2 ? undefined : 'silent';
-    },
-    () =>
-      new TribError('timeout', `${formatAddress(client.address)} gets no replies on the cluster bus.`, {
-        hint: 'All nodes must reach each other. To find broken links, use trib check.',
-      }),
-  );
+  const giveUp = () =>
+    new TribError('timeout', `${formatAddress(client.address)} gets no replies on the cluster bus.`, {
+      hint: 'All nodes must reach each other. To find broken links, use trib check.',
+    });
+  await waitFor(context, giveUp, async () => {
+    const line = (await fetchNodes(client)).find(({ id }) => id === otherId);
+    heard.add(line?.pongReceivedMs ?? 0);
+    return heard.size > 2 ? undefined : 'silent';
+  });
 }
 
 /** Drops only claims to slots that both masters claim at present. The keys stay in place. */

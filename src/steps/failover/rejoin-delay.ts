@@ -3,11 +3,13 @@
  * within its rejoin delay and sees a slot without an owner, as happens for milliseconds in other failovers, it replies
  * CLUSTERDOWN until the delay is over. Source: Redis cluster.c clusterUpdateState.
  */
+
 import type { Peer } from '../../client/peer.ts';
-import { delay } from '../../core/clock.ts';
+import { Interrupted } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { type StepContext, stillWaiting } from '../../runtime/context.ts';
 
 /** The delay is the node timeout, within these limits. */
 const shortestMs = 500;
@@ -18,14 +20,13 @@ const pauseMs = 100;
 export async function untilRejoinDelayEnds(
   node: Peer,
   joinedMs: number,
-  { pool, clock, signal, emit }: StepContext,
+  context: StepContext,
 ): Promise<void> {
+  const { pool, clock, signal } = context;
   const nodeTimeoutMs = await askNodeTimeoutMs(pool.at(node));
   const endMs = joinedMs + Math.min(longestMs, Math.max(shortestMs, nodeTimeoutMs));
   const example = `${formatAddress(node.address)} has just joined, and could still refuse clients as a master`;
-  while (clock.monotonicMs() < endMs) {
-    if (signal?.aborted === true) throw new Interrupted();
-    emit({ type: 'waiting', missing: 1, example });
-    await delay(clock, pauseMs);
-  }
+  const onWait = () => stillWaiting(context, example);
+  if (!(await poll(() => clock.monotonicMs() >= endMs, { clock, signal, pauseMs, onWait })))
+    throw new Interrupted();
 }

@@ -3,19 +3,19 @@
  * its result. Source: Redis cluster.c clusterHandleManualFailover.
  */
 
-import { ifFailed, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
-import { delay } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { isLoading, isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askLoadedNode } from '../../runtime/ask-loaded.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
-import { askNode, askPatiently } from '../../survey/ask-node.ts';
+import { joinLimits, type StepContext, waitFor } from '../../runtime/context.ts';
+import { askNode, tryAskNodes } from '../../survey/ask-node.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -113,41 +113,38 @@ const pingWithinMs = 12_000;
  * Waits for the first bytes of the master's replication stream. On timeout the failover itself reports the reason.
  */
 async function untilWritten(node: NodeRef, context: StepContext): Promise<void> {
-  const longestMs = Math.min(pingWithinMs, context.joinTimeoutMs);
-  await poll(
-    context,
-    async (elapsedMs) => {
-      const { replication } = await askNode(context.pool, node);
-      const isLate = elapsedMs >= longestMs;
-      return isLate || (replication.offset ?? 0) > 0 ? undefined : 'its master has written nothing yet';
-    },
-    (reason) => new TribError('timeout', `${formatAddress(node.address)} cannot be promoted: ${reason}.`),
-  );
+  const timeoutMs = Math.min(pingWithinMs, context.joinTimeoutMs);
+  const hasOffset = async () => ((await askNode(context.pool, node)).replication.offset ?? 0) > 0;
+  const isWritten = await poll(hasOffset, { ...joinLimits(context), timeoutMs });
+  if (!isWritten && context.signal.aborted) throw new Interrupted();
 }
 
 /** A replica refuses while its bus link to the master is being made, which takes a moment. */
 const busLinkMs = 2000;
-const busLinkPauseMs = 100;
+const pauseMs = 100;
 
 async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
-  const { pool, clock } = context;
+  const { pool, clock, signal, joinTimeoutMs } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
-  // A new replica may have begun to load the data of its master since it was last asked.
-  const send = async (): Promise<Reply> => {
-    for (const startMs = clock.monotonicMs(); ; await delay(clock, busLinkPauseMs)) {
-      const [reply = null] = await pool.at(node).pipeline([command]);
-      const isOver = clock.monotonicMs() - startMs > context.joinTimeoutMs || context.signal.aborted;
-      if (isOver || !(reply instanceof ReplyError && isLoading(reply.message))) return reply;
-    }
+  const send = async ({ count, renew }: Attempt) => {
+    const [reply] = await poll(() => pool.at(node).pipeline([command]), {
+      clock,
+      signal,
+      timeoutMs: joinTimeoutMs,
+      pauseMs,
+      // A new replica may have begun to load the data of its master since it was last asked.
+      until: ([first]) => !(first instanceof ReplyError && isLoading(first.message)),
+    });
+    if (count === 1) renew();
+    const isAway = reply instanceof ReplyError && isMasterAway(reply.message);
+    return { reply, isEarly: isAway && (await askNode(pool, node)).masterLinkUp === true };
   };
-  let reply = await send();
-  const startMs = clock.monotonicMs();
-  while (reply instanceof ReplyError && isMasterAway(reply.message)) {
-    const { masterLinkUp } = await askNode(pool, node);
-    if (masterLinkUp !== true || clock.monotonicMs() - startMs > busLinkMs) break;
-    await delay(clock, busLinkPauseMs);
-    reply = await send();
-  }
+  const { reply } = await poll(send, {
+    clock,
+    timeoutMs: busLinkMs,
+    pauseMs,
+    until: ({ isEarly }) => !isEarly,
+  });
   // An earlier failover may have succeeded just now.
   if (!(reply instanceof ReplyError) || isMasterAlready(reply.message)) return;
   if (isMasterAway(reply.message)) {
@@ -179,31 +176,29 @@ async function untilPromoted(
   const name = formatAddress(replica.address);
   let isMistaken = false;
   let attempt = 1;
-  await poll(
-    { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, attemptMs * attempts) },
-    async (elapsedMs) => {
-      const views = await askPatiently(context.pool, [replica]);
-      if (typeof views === 'string') return views;
-      const [view] = views;
-      if (view !== undefined && hasWon(view, master)) return undefined;
-      const wasMistaken = isMistaken;
-      isMistaken = view !== undefined && isServing(view);
-      const isOver = elapsedMs > attemptMs * attempt && attempt < attempts;
-      if (isOver) attempt++;
-      // After the correction by other nodes, start the failover again.
-      const isSetRight = wasMistaken && !isMistaken;
-      if (view !== undefined && (isSetRight || isOver)) await sendFailover(replica, way, context);
-      const reason = isMistaken
-        ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
-        : whyNotYet(view, master);
-      context.emit({ type: 'waiting', missing: 1, example: `${name} is not a master yet: ${reason}` });
-      return reason;
-    },
-    (reason) =>
-      new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-        hint: `The slots keep their owner. See trib check.${strongerWays[way]}`,
-      }),
-  );
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `${name} was not promoted: ${reason}.`, {
+      hint: `The slots keep their owner. See trib check.${strongerWays[way]}`,
+    });
+  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, attemptMs * attempts) };
+  await waitFor(limited, giveUp, async ({ elapsedMs }) => {
+    const views = await tryAskNodes(context.pool, [replica]);
+    if (typeof views === 'string') return views;
+    const [view] = views;
+    if (view !== undefined && hasWon(view, master)) return undefined;
+    const wasMistaken = isMistaken;
+    isMistaken = view !== undefined && isServing(view);
+    const isOver = elapsedMs > attemptMs * attempt && attempt < attempts;
+    if (isOver) attempt++;
+    // After the correction by other nodes, start the failover again.
+    const isSetRight = wasMistaken && !isMistaken;
+    if (view !== undefined && (isSetRight || isOver)) await sendFailover(replica, way, context);
+    const reason = isMistaken
+      ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
+      : whyNotYet(view, master);
+    context.emit({ type: 'waiting', missing: 1, example: `${name} is not a master yet: ${reason}` });
+    return reason;
+  });
 }
 
 /** The most likely reason, from the replica's own view. */

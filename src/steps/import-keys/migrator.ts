@@ -8,6 +8,7 @@ import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/co
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import {
@@ -23,8 +24,13 @@ import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
-import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from '../../transfer/migrate/migrate.ts';
-import { Patience } from '../../transfer/migrate/patience.ts';
+import {
+  cannotSend,
+  judgeMigrate,
+  TemporaryError,
+  transferRetries,
+  type Verdict,
+} from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { tryRefresh } from '../../transfer/write/try-refresh.ts';
@@ -33,7 +39,7 @@ import { newerSource } from './payload-check.ts';
 import { wrongRoute } from './route.ts';
 
 /** Shorter limit before the first success: the source may be unable to reach the cluster at all. */
-const firstPatienceMs = 5000;
+const firstTimeoutMs = 5000;
 const whenUnsent =
   'The source must reach the masters at their announced addresses. Imported keys stay in the cluster, and no key is lost.';
 /** Minimum batch size: if so few keys take long, the machine is busy. SizeGuard handles large values. */
@@ -69,6 +75,14 @@ class SlotOpen extends TemporaryError {
     super(message);
     this.slot = slot;
   }
+}
+
+/** What is left of a batch. */
+interface Unsent {
+  readonly groups: Batch[];
+  /** Keys of moving slots, which have to wait. */
+  readonly later: Buffer[];
+  last: Batch;
 }
 
 interface Migrating {
@@ -120,39 +134,61 @@ export class Migrator {
    * Resolves when every key of the batch is settled. `source` needs a connection of its own with the batch's database
    * selected. Throws a TribError.
    */
-  async send(source: NodeClient, batch: Batch): Promise<void> {
-    const { clock, emit, pace, signal } = this.#context;
+  send(source: NodeClient, batch: Batch): Promise<void> {
+    const { clock, emit } = this.#context;
     // Slots may have moved since the keys were listed.
-    let groups = this.#byOwner(batch);
-    /** Keys of moving slots, which have to wait. */
-    let later: Buffer[] = [];
-    const patience = new Patience(clock);
-    for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
-      if (await pace?.untilContinued(signal)) patience.renew();
+    const unsent: Unsent = { groups: this.#byOwner(batch), later: [], last: batch };
+    return retry((attempt) => this.#sendGroups(source, unsent, attempt), {
+      ...transferRetries,
+      clock,
+      timeoutMs: () => this.#timeoutMs,
+      isTemporary,
+      onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
+      giveUp: ({ message }, waitedMs) => {
+        const { target } = unsent.last;
+        return cannotSend(
+          source.address,
+          this.#router.announced(target) ?? target.address,
+          waitedMs,
+          message,
+          whenUnsent,
+        );
+      },
+    });
+  }
+
+  get #timeoutMs(): number {
+    return this.result.written + this.result.already > 0 ? transferRetries.timeoutMs : firstTimeoutMs;
+  }
+
+  /** Throws a temporary error when all keys that are left have to wait, or the time is over. */
+  async #sendGroups(source: NodeClient, unsent: Unsent, attempt: Attempt): Promise<void> {
+    const { pace, signal } = this.#context;
+    const { groups, later } = unsent;
+    for (let group = await this.#next(unsent); group !== undefined; group = await this.#next(unsent)) {
+      unsent.last = group;
+      if (await pace?.untilContinued(signal)) attempt.renew();
       try {
         const rest = await this.#sendOnce(source, group);
         if (rest.length > 0) groups.push({ ...group, keys: rest });
-        patience.renew();
+        attempt.renew();
       } catch (error) {
-        if (!(error instanceof TemporaryError || error instanceof ConnectionLost)) throw error;
-        const goesWell = this.result.written + this.result.already > 0;
-        if (patience.isOver(goesWell ? undefined : firstPatienceMs)) {
-          const target = this.#router.announced(group.target) ?? group.target.address;
-          throw cannotSend(source.address, target, patience, error.message, whenUnsent);
-        }
+        if (!isTemporary(error)) throw error;
         // Keys that did arrive are no longer listed, or are found equal.
         const { now, waits } = partition(group.keys, error);
         later.push(...waits);
         if (now.length > 0) groups.push({ ...group, keys: now });
-        if (groups.length > 0) continue;
-        emit({ type: 'retrying', node: source.address, reason: error.message });
-        await patience.pause();
+        if (groups.length === 0 || attempt.elapsedMs > this.#timeoutMs) throw error;
       }
-      if (groups.length > 0 || later.length === 0) continue;
-      await tryRefresh(this.#router);
-      groups = this.#byOwner({ ...group, keys: later });
-      later = [];
     }
+  }
+
+  async #next({ groups, later, last }: Unsent): Promise<Batch | undefined> {
+    if (groups.length === 0 && later.length > 0) {
+      await tryRefresh(this.#router);
+      groups.push(...this.#byOwner({ ...last, keys: later.splice(0) }));
+    }
+    return groups.pop();
   }
 
   /** Groups keys by the present owners of their slots. Keys of unassigned slots stay with the batch's target. */
@@ -184,7 +220,7 @@ export class Migrator {
     if (this.#route === undefined && (await source.demand(['EXISTS', ...now.slice(0, 1)])) === 0)
       return keys.slice(1);
     this.#route ??= this.#tryRoute(source, { ...batch, keys: now.slice(0, 1) }).catch((error: unknown) => {
-      if (error instanceof TemporaryError || error instanceof ConnectionLost) this.#route = undefined;
+      if (isTemporary(error)) this.#route = undefined;
       throw error;
     });
     await this.#route;
@@ -354,6 +390,10 @@ export class Migrator {
 /** Name of a key for messages, with its database unless that is 0. */
 export function keyName({ key, database }: Pick<LeftKey, 'key' | 'database'>): string {
   return database === 0 ? escapeBytes(key) : `${escapeBytes(key)} (database ${database})`;
+}
+
+function isTemporary(error: unknown): error is TemporaryError | ConnectionLost {
+  return error instanceof TemporaryError || error instanceof ConnectionLost;
 }
 
 /** Separates keys that can be sent at once from those that have to wait. */

@@ -4,15 +4,16 @@
  * found equal.
  */
 
-import { TribError } from '../../core/errors.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
-import { openRouter } from '../../survey/key-router.ts';
+import { type KeyRouter, openRouter } from '../../survey/key-router.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
 import { KeyQueue } from './key-queue.ts';
@@ -77,27 +78,9 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         progress();
       }
     };
-    const list = async (database: number): Promise<void> => {
-      const client = sources.at(source, 'scan').in(database);
-      let cursor = '0';
-      do {
-        await context.pace?.throttle.giveWay(client, context.signal, ['SCAN']);
-        const reply = await client.demand(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
-        const [next, found] = Array.isArray(reply) ? reply : [];
-        cursor = String(next ?? '0');
-        for (const key of Array.isArray(found) ? found : []) {
-          if (!Buffer.isBuffer(key)) continue;
-          const slot = keySlot(key.latin1Slice());
-          const target = router.of(slot);
-          if (target === undefined) throw new TribError('unsafe', `Slot ${slot} has no master.`);
-          queue.add(target, database, key);
-        }
-        queue.added();
-        await queue.room();
-      } while (cursor !== '0' && !queue.hasEnded && !context.signal.aborted);
-    };
     const listAll = async (): Promise<void> => {
-      for (const { database } of databases) await list(database);
+      for (const { database } of databases)
+        await listKeys(sources.at(source, 'scan'), database, { router, queue }, context);
       queue.end();
     };
     await allOrFirstError([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () =>
@@ -112,6 +95,31 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
   } finally {
     sources.close();
   }
+}
+
+/** Queues the keys of a database for the masters of their slots. */
+async function listKeys(
+  source: NodeClient,
+  database: number,
+  { router, queue }: { readonly router: KeyRouter; readonly queue: KeyQueue },
+  { pace, signal }: StepContext,
+): Promise<void> {
+  const client = source.in(database);
+  let cursor = '0';
+  do {
+    await pace?.throttle.giveWay(client, signal, ['SCAN']);
+    const reply = await client.demand(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
+    const [next, found] = Array.isArray(reply) ? reply : [];
+    cursor = String(next ?? '0');
+    for (const key of Array.isArray(found) ? found.filter(Buffer.isBuffer) : []) {
+      const slot = keySlot(key.latin1Slice());
+      const target = router.of(slot);
+      if (target === undefined) throw new TribError('unsafe', `Slot ${slot} has no master.`);
+      queue.add(target, database, key);
+    }
+    queue.added();
+    await queue.room();
+  } while (cursor !== '0' && !queue.hasEnded && !signal.aborted);
 }
 
 /** Waits for all tasks. The first error makes the others stop, and is thrown when they have ended. */

@@ -9,7 +9,7 @@ import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { introduceSome } from './run.ts';
 
@@ -25,24 +25,21 @@ const repeatAfterMs = 1000;
 
 export async function waitJoined(step: WaitJoined, context: StepContext): Promise<'done'> {
   let nextRepeatMs = repeatAfterMs;
-  await poll(
-    context,
-    async (elapsedMs) => {
-      const missing = await missingLinks(step.nodes, context);
-      const [example] = missing;
-      if (example === undefined) return undefined;
-      context.emit({ type: 'waiting', missing: missing.length, example: sentence(example) });
-      if (elapsedMs > nextRepeatMs) {
-        nextRepeatMs = elapsedMs + repeatAfterMs;
-        await introduceSome(
-          missing.filter(({ why }) => why === 'unknown').map(({ from, to }) => [from, to] as const),
-          context,
-        );
-      }
-      return missing;
-    },
-    (missing) => cannotTalk(missing, context),
-  );
+  const giveUp = (missing: MissingLink[]) => cannotTalk(missing, context);
+  await waitFor(context, giveUp, async ({ elapsedMs }) => {
+    const missing = await missingLinks(step.nodes, context);
+    const [example] = missing;
+    if (example === undefined) return undefined;
+    context.emit({ type: 'waiting', missing: missing.length, example: sentence(example) });
+    if (elapsedMs > nextRepeatMs) {
+      nextRepeatMs = elapsedMs + repeatAfterMs;
+      await introduceSome(
+        missing.filter(({ why }) => why === 'unknown').map(({ from, to }) => [from, to] as const),
+        context,
+      );
+    }
+    return missing;
+  });
   return 'done';
 }
 

@@ -5,8 +5,9 @@
 
 import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
-import { delay, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
@@ -18,7 +19,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { poll, type StepContext, uninterruptible } from '../../runtime/context.ts';
+import { type StepContext, uninterruptible, waitFor } from '../../runtime/context.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
@@ -122,24 +123,21 @@ export class AtomicMover {
     if (this.#dialect.starter === 'target') return;
     const { source, target } = this.#ends;
     const known = new Set((await this.underWay()).map(({ id }) => id));
-    await poll(
-      this.#context,
-      async () => {
-        return parseMigrations(this.#dialect.brand, await this.#listAt(target)).find(
-          (migration) =>
-            migration.operation === 'import' &&
-            isUnderWay(migration) &&
-            !known.has(migration.id) &&
-            overlaps(migration, slots),
-        );
-      },
-      ({ state }) =>
-        new TribError(
-          'timeout',
-          `${formatAddress(target.address)} is still cleaning up an earlier migration from ${formatAddress(source.address)} (${state}).`,
-          { hint: 'Run the command again in a minute.' },
-        ),
-    );
+    const giveUp = ({ state }: SlotMigration) =>
+      new TribError(
+        'timeout',
+        `${formatAddress(target.address)} is still cleaning up an earlier migration from ${formatAddress(source.address)} (${state}).`,
+        { hint: 'Run the command again in a minute.' },
+      );
+    await waitFor(this.#context, giveUp, async () => {
+      return parseMigrations(this.#dialect.brand, await this.#listAt(target)).find(
+        (migration) =>
+          migration.operation === 'import' &&
+          isUnderWay(migration) &&
+          !known.has(migration.id) &&
+          overlaps(migration, slots),
+      );
+    });
   }
 
   async #listAt(client: NodeClient): Promise<Reply> {
@@ -163,46 +161,57 @@ export class AtomicMover {
   }
 
   /** Waits until the migration has ended. */
-  async #end(started: SlotMigration, keys: number): Promise<SlotMigration> {
-    const { clock, signal, emit, guards } = this.#context;
-    const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
-    const questions = [this.#list, ['INFO', 'persistence']];
+  #end(started: SlotMigration, keys: number): Promise<SlotMigration> {
+    const { clock, signal, emit } = this.#context;
     let isCancelled = false;
     let retryingSinceMs: number | undefined;
-    for (const startMs = clock.monotonicMs(); ; ) {
-      const latestMs = (clock.monotonicMs() - startMs) * lateShare;
-      const pauseMs = Math.min(Math.max(shortestPauseMs, latestMs), longestPauseMs);
-      const [list, persistence] = (await unlessLoading(
-        this.#starter.demandAll(questions, { repeatable: true }),
-      )) ?? [[]];
-      const migration = this.#ownOf(list).find(({ id }) => id === started.id);
-      if (migration === undefined) {
-        // A source that gave away its last slot becomes a replica, and forgets its migrations.
-        if (await this.#isOwned(started.slots)) return { ...started, progress: 'done' };
-        throw migrationFailure(this.#ends, started.slots, 'the server no longer lists the migration');
-      }
+    const isHopeless = ({ message }: SlotMigration): boolean => {
+      if (isPermanentRefusal(message)) return true;
+      if (retryingSinceMs === undefined)
+        emit({ type: 'retrying', node: this.#starter.address, reason: message });
+      retryingSinceMs ??= clock.monotonicMs();
+      return clock.monotonicMs() - retryingSinceMs > retryingMs;
+    };
+    const follow = async ({ elapsedMs }: Attempt): Promise<SlotMigration> => {
+      const migration = await this.#askProgress(started, keys);
       if (!isUnderWay(migration)) return migration;
-      const sent = keysSent(migration, parseInfo(String(persistence)), keys);
-      if (sent !== undefined) this.#report(migration, sent);
-      // A target that is busy must not delay the cancel after Ctrl-C.
-      if (guard?.isLookDue === true) await within(clock, pauseMs, guard.look().catch(ifFailed(undefined)));
-      this.#obstacle ??= guard?.overflow ?? (await this.#errors.look(started.slots));
-      if ((signal?.aborted === true || this.#obstacle !== undefined) && !isCancelled) {
-        isCancelled = true;
-        await this.cancel(migration);
-      }
-      if (migration.progress === 'retrying' && !isCancelled) {
-        const isPermanent = isPermanentRefusal(migration.message);
-        if (retryingSinceMs === undefined && !isPermanent)
-          emit({ type: 'retrying', node: this.#starter.address, reason: migration.message });
-        retryingSinceMs ??= clock.monotonicMs();
-        if (isPermanent || clock.monotonicMs() - retryingSinceMs > retryingMs) {
-          await this.cancel(migration);
-          return { ...migration, progress: 'failed' };
-        }
-      }
-      await delay(clock, pauseMs);
+      await this.#checkTarget(started, keys, pauseAfter(elapsedMs));
+      if (isCancelled) return migration;
+      isCancelled = signal.aborted || this.#obstacle !== undefined;
+      const hasFailed = !isCancelled && migration.progress === 'retrying' && isHopeless(migration);
+      if (isCancelled || hasFailed) await this.cancel(migration);
+      return hasFailed ? { ...migration, progress: 'failed' } : migration;
+    };
+    return poll(follow, {
+      clock,
+      pauseMs: (_, elapsedMs) => pauseAfter(elapsedMs),
+      until: (migration) => !isUnderWay(migration),
+    });
+  }
+
+  async #askProgress(started: SlotMigration, keys: number): Promise<SlotMigration> {
+    const asking = this.#starter.demandAll([this.#list, ['INFO', 'persistence']], { repeatable: true });
+    const [list, persistence] = (await unlessLoading(asking)) ?? [[]];
+    const migration = this.#ownOf(list).find(({ id }) => id === started.id);
+    if (migration === undefined) {
+      // A source that gave away its last slot becomes a replica, and forgets its migrations.
+      if (await this.#isOwned(started.slots)) return { ...started, progress: 'done' };
+      throw migrationFailure(this.#ends, started.slots, 'the server no longer lists the migration');
     }
+    const sent = isUnderWay(migration)
+      ? keysSent(migration, parseInfo(String(persistence)), keys)
+      : undefined;
+    if (sent !== undefined) this.#report(migration, sent);
+    return migration;
+  }
+
+  /** Sets `#obstacle`. */
+  async #checkTarget({ slots }: SlotMigration, keys: number, limitMs: number): Promise<void> {
+    const { clock, guards } = this.#context;
+    const guard = keys > 0 ? guards.of(this.#ends.target) : undefined;
+    // A target that is busy must not delay the cancel after Ctrl-C.
+    if (guard?.isCheckDue === true) await within(clock, limitMs, guard.check().catch(ifFailed(undefined)));
+    this.#obstacle ??= guard?.overflow ?? (await this.#errors.check(slots));
   }
 
   /** `sent`: number of this migration's keys on the target. */
@@ -249,20 +258,19 @@ export class AtomicMover {
   /** Waits until both nodes report the target as owner of the slots. */
   async #untilOwned(slots: readonly SlotRange[]): Promise<void> {
     const { source, target, step } = this.#ends;
-    await poll(
-      uninterruptible(this.#context),
-      async () => {
-        const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
-        const lacks = views.findIndex(
-          (lines) => lines !== undefined && !ownsAll(step.target.id, slots, lines),
-        );
-        if (lacks < 0) return undefined;
-        const { address } = lacks === 0 ? target : source;
-        return `${formatAddress(address)} does not list the target as their owner`;
-      },
-      (reason) => migrationFailure(this.#ends, slots, reason),
-    );
+    const giveUp = (reason: string) => migrationFailure(this.#ends, slots, reason);
+    await waitFor(uninterruptible(this.#context), giveUp, async () => {
+      const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
+      const lacks = views.findIndex((lines) => lines !== undefined && !ownsAll(step.target.id, slots, lines));
+      if (lacks < 0) return undefined;
+      const { address } = lacks === 0 ? target : source;
+      return `${formatAddress(address)} does not list the target as their owner`;
+    });
   }
+}
+
+function pauseAfter(elapsedMs: number): number {
+  return Math.min(Math.max(shortestPauseMs, elapsedMs * lateShare), longestPauseMs);
 }
 
 /** True if the lines of CLUSTER NODES assign all slots to the node. */

@@ -1,6 +1,6 @@
 /**
  * Takes the spot check of an atomic migration. trib does not see its keys pass, so it draws a sample on the source, drops
- * from it what clients delete until the slots change their owner, and then looks for the rest on the target.
+ * from it what clients delete until the slots change their owner, and then checks for the rest on the target.
  */
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
@@ -13,7 +13,7 @@ import type { Ends } from './ends.ts';
 
 /** A slot lists its keys in the order in which they migrate, so whole slots are listed, and the sample drawn from those. */
 const listedPerSampled = 10;
-/** The pause between two looks on the source is a share of the time that the migration has taken, within limits. */
+/** The pause between two checks on the source is a share of the time that the migration has taken, within limits. */
 const pause = { share: 0.05, shortestMs: 25, longestMs: 500 };
 /** Clients may stall after the change of owners, so one comparison could show too few deletions. */
 const comparisons = 3;
@@ -30,7 +30,7 @@ export async function withSpotCheck(
   const sample = new FollowedSample(source, clock);
   sample.follow(await draw(source, keys, spotCheck, clock));
   await migrate().finally(() => sample.stop());
-  const { missing } = await spotCheck.look(sample.keys);
+  const { missing } = await spotCheck.check(sample.keys);
   if (missing.length === 0) return;
   // The keys that are left have lived longer than the others, so a new sample is the fair comparison.
   const windowMs = clock.monotonicMs() - sample.seenMs;
@@ -88,10 +88,10 @@ class FollowedSample {
 
   #schedule(): void {
     const pauseMs = Math.max(pause.shortestMs, (this.#clock.monotonicMs() - this.#startMs) * pause.share);
-    this.#timer = this.#clock.after(Math.min(pauseMs, pause.longestMs), () => this.#lookAgain());
+    this.#timer = this.#clock.after(Math.min(pauseMs, pause.longestMs), () => this.#checkAgain());
   }
 
-  async #lookAgain(): Promise<void> {
+  async #checkAgain(): Promise<void> {
     const askedMs = this.#clock.monotonicMs();
     const { present, unknown } = await askPresence(this.#source, this.keys, this.#clock);
     if (this.#timer === undefined) return;

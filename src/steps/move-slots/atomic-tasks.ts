@@ -19,7 +19,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import type { Ends } from './ends.ts';
@@ -62,28 +62,25 @@ export async function clearEarlierTasks(ends: Ends, context: StepContext): Promi
 
 /** Waits for tasks that another client or an earlier run started on either end. */
 export async function untilIdle({ source, target }: TaskEnds, context: StepContext): Promise<void> {
-  await poll(
-    context,
-    async () => {
-      for (const client of [target, source]) {
-        const task = await taskOf(client);
-        if (task === undefined || !isUnderWay(task)) continue;
-        if (!(await hasLostTarget(client, task))) return { node: formatAddress(client.address), task };
-        await cancelTask(client, task.id);
-      }
-      return undefined;
-    },
-    ({ node, task }) =>
-      new TribError(
-        'timeout',
-        `${node} is still busy with the atomic migration of slots ${formatRanges(task.slots, ',')} (${task.state}).`,
-        {
-          hint: isStuck(task)
-            ? `To cancel it, run trib fix ${node}`
-            : 'Run the command again when it has ended.',
-        },
-      ),
-  );
+  const giveUp = ({ node, task }: { node: string; task: SlotMigration }) =>
+    new TribError(
+      'timeout',
+      `${node} is still busy with the atomic migration of slots ${formatRanges(task.slots, ',')} (${task.state}).`,
+      {
+        hint: isStuck(task)
+          ? `To cancel it, run trib fix ${node}`
+          : 'Run the command again when it has ended.',
+      },
+    );
+  await waitFor(context, giveUp, async () => {
+    for (const client of [target, source]) {
+      const task = await taskOf(client);
+      if (task === undefined || !isUnderWay(task)) continue;
+      if (!(await hasLostTarget(client, task))) return { node: formatAddress(client.address), task };
+      await cancelTask(client, task.id);
+    }
+    return undefined;
+  });
 }
 
 async function hasLostTarget(client: NodeClient, { targetId }: SlotMigration): Promise<boolean> {
@@ -100,24 +97,20 @@ async function untilTrimmed(client: NodeClient, context: StepContext): Promise<v
   const node = formatAddress(client.address);
   const message = `Waiting until ${node} has deleted the keys that an earlier migration left there.`;
   context.emit(note(message));
-  while (left !== undefined) {
-    const before: number = left;
-    await poll(
-      context,
-      async (elapsedMs) => {
-        left = await ask();
-        return left === before || elapsedMs < context.joinTimeoutMs / 2 ? left : undefined;
+  const giveUp = (keys: number) =>
+    new TribError(
+      'timeout',
+      `${node} has stopped deleting the keys of an earlier migration; ${keys} are left.`,
+      {
+        hint: 'It deletes none while its clients are paused. See its log, then run the command again.',
       },
-      (keys) =>
-        new TribError(
-          'timeout',
-          `${node} has stopped deleting the keys of an earlier migration; ${keys} are left.`,
-          {
-            hint: 'It deletes none while its clients are paused. See its log, then run the command again.',
-          },
-        ),
     );
-  }
+  await waitFor(context, giveUp, async ({ renew }) => {
+    const before = left;
+    left = await ask();
+    if (left !== before) renew();
+    return left;
+  });
 }
 
 function hasTasks(info: InfoFields): boolean {

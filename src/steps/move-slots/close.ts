@@ -2,10 +2,12 @@
  * Closes moved slots. When the target claims a slot, the source deletes the keys that it still has in it. So right
  * before, the source must report a migrating slot as empty, and both nodes must still be the same masters.
  */
+
 import type { Command, Reply } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
@@ -115,22 +117,24 @@ async function verifyEnds(
   firstSourceLines: readonly NodeLine[],
   context: StepContext,
 ): Promise<void> {
-  let sourceLines = firstSourceLines;
-  for (let tries = 1; ; tries++) {
-    const doubt = findUnsafeState(ends, slots, sourceLines, await fetchNodes(ends.target));
-    if (doubt === undefined) return;
-    if (tries === maxTries) {
-      throw new TribError(
-        'unsafe',
-        `Slots ${formatRanges(rangesOf(slots), ',')} were not moved, to avoid losing keys: ${doubt.reason}.`,
-        { hint: 'A node has probably failed over. See trib check, then use trib resume.' },
-      );
-    }
-    if (tries === meetAtTry && doubt.isEpoch === true)
+  const findDoubt = async ({ count }: Attempt): Promise<Doubt | undefined> => {
+    const sourceLines = count === 1 ? firstSourceLines : await fetchNodes(ends.source);
+    const found = findUnsafeState(ends, slots, sourceLines, await fetchNodes(ends.target));
+    if (count === meetAtTry && found?.isEpoch === true)
       await introduce([[ends.step.source, ends.step.target]], context);
-    await delay(context.clock, retryPauseMs);
-    sourceLines = await fetchNodes(ends.source);
-  }
+    return found;
+  };
+  const doubt = await poll(findDoubt, {
+    clock: context.clock,
+    pauseMs: retryPauseMs,
+    until: (found, { count }) => found === undefined || count === maxTries,
+  });
+  if (doubt === undefined) return;
+  throw new TribError(
+    'unsafe',
+    `Slots ${formatRanges(rangesOf(slots), ',')} were not moved, to avoid losing keys: ${doubt.reason}.`,
+    { hint: 'A node has probably failed over. See trib check, then use trib resume.' },
+  );
 }
 
 interface Doubt {

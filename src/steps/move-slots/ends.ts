@@ -10,12 +10,13 @@ import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots, Shard } from '../../plan/plan.ts';
+import { poll } from '../../core/poll.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { Conflict } from '../../runtime/conflict.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
+import { joinLimits, type StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { takeUnclaimed } from '../../transfer/slot-commands.ts';
@@ -95,41 +96,14 @@ async function prepare(
   context: StepContext,
 ): Promise<Prepared> {
   const { step, source, target } = own;
-  let views: Views = { source: [], target: [] };
-  let infos: Pick<Ends, 'sourceInfo' | 'targetInfo'> = { sourceInfo: new Map(), targetInfo: new Map() };
-  let others: readonly NodeClient[] = [];
-  await poll(
-    context,
-    async () => {
-      const [ofSource, ofTarget, infoOfSource, infoOfTarget] = await Promise.all([
-        fetchNodes(source),
-        fetchNodes(target),
-        source.demand(['INFO', 'server'], { repeatable: true }),
-        target.demand(['INFO', 'server'], { repeatable: true }),
-      ]);
-      infos = {
-        sourceInfo: parseInfo(String(infoOfSource)),
-        targetInfo: parseInfo(String(infoOfTarget)),
-      };
-      views = { source: ofSource, target: ofTarget };
-      const unclaimed = unclaimedSlots(step, formers, views);
-      if (unclaimed.length > 0) {
-        await takeUnclaimed(step, target, unclaimed);
-        return `${formatAddress(target.address)} did not serve all slots of its former master`;
-      }
-      others = otherMasters(step, formers, ofSource).map((node) => context.pool.at(node));
-      const reasons = await Promise.all(others.map((other) => whyOtherNotReady(step, other)));
-      return (
-        whyNotReady(step, step.source.address, ofSource) ??
-        whyNotReady(step, step.target.address, ofTarget) ??
-        reasons.find(Boolean)
-      );
-    },
-    (reason) =>
-      new TribError('unsafe', `Slots cannot be moved safely: ${reason}.`, {
+  const { views, infos, others } = await poll(() => surveyEnds(own, formers, context), {
+    ...joinLimits(context),
+    until: ({ obstacle }) => obstacle === undefined,
+    giveUp: ({ obstacle }) =>
+      new TribError('unsafe', `Slots cannot be moved safely: ${obstacle}.`, {
         hint: 'Every master must know the source and the target. A removed node cannot rejoin for 60 s.',
       }),
-  );
+  });
   const seen = views.source.find(({ id }) => id === step.target.id);
   const ends: Ends = {
     ...own,
@@ -149,6 +123,38 @@ async function prepare(
       })),
   }));
   return { ends, stages: stagesOf(step, formers, views), shards };
+}
+
+/** `obstacle`: why slots cannot move yet. Lets the target take the slots that its former master has left unclaimed. */
+async function surveyEnds(
+  { step, source, target }: Pick<Ends, 'step' | 'source' | 'target'>,
+  formers: ReadonlySet<string>,
+  { pool }: StepContext,
+) {
+  const infoOf = async (end: NodeClient): Promise<InfoFields> =>
+    parseInfo(String(await end.demand(['INFO', 'server'], { repeatable: true })));
+  const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
+    fetchNodes(source),
+    fetchNodes(target),
+    infoOf(source),
+    infoOf(target),
+  ]);
+  const others = otherMasters(step, formers, ofSource).map((node) => pool.at(node));
+  const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };
+  const unclaimed = unclaimedSlots(step, formers, found.views);
+  if (unclaimed.length > 0) {
+    await takeUnclaimed(step, target, unclaimed);
+    return {
+      ...found,
+      obstacle: `${formatAddress(target.address)} did not serve all slots of its former master`,
+    };
+  }
+  const reasons = await Promise.all(others.map((other) => whyOtherNotReady(step, other)));
+  const obstacle =
+    whyNotReady(step, step.source.address, ofSource) ??
+    whyNotReady(step, step.target.address, ofTarget) ??
+    reasons.find(Boolean);
+  return { ...found, obstacle };
 }
 
 /** Why another master is not ready. One that is down may be about to fail over. */
@@ -215,18 +221,13 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
   const isForeign = (end: string | undefined, own: string): boolean =>
     end !== undefined && end !== own && !formers.has(end);
   const seenAtSource = SlotSet.fromRanges(views.target.find(({ id }) => id === source.id)?.slots ?? []);
-  const [toMove, toClose, halfOpen, foreign]: [number[], number[], number[], number[]] = [[], [], [], []];
-  for (const slot of SlotSet.fromRanges(slots)) {
-    const [to, from] = [migrating.get(slot), importing.get(slot)];
-    if (isForeign(to, target.id) || isForeign(from, source.id)) foreign.push(slot);
-    else if (targetOwns.has(slot)) {
-      if (sourceOwns.has(slot) || to !== undefined) toClose.push(slot);
-    } else if (sourceOwns.has(slot)) {
-      toMove.push(slot);
-      const isOpen = to === target.id && from === source.id;
-      if (!isOpen && (to !== undefined || from !== undefined)) halfOpen.push(slot);
-    } else foreign.push(slot);
-  }
+  const all = [...SlotSet.fromRanges(slots)];
+  const foreign = all.filter(
+    (slot) =>
+      isForeign(migrating.get(slot), target.id) ||
+      isForeign(importing.get(slot), source.id) ||
+      !(sourceOwns.has(slot) || targetOwns.has(slot)),
+  );
   if (foreign.length > 0) {
     const names = `${formatAddress(source.address)} nor ${formatAddress(target.address)}`;
     throw new Conflict(
@@ -234,7 +235,12 @@ function stagesOf({ source, target, slots }: MoveSlots, formers: ReadonlySet<str
       { hint: 'The cluster has changed since the plan was made. Make a new plan.' },
     );
   }
+  const toMove = all.filter((slot) => !targetOwns.has(slot));
+  const toClose = all.filter((slot) => targetOwns.has(slot) && (sourceOwns.has(slot) || migrating.has(slot)));
+  const open = toMove.filter((slot) => migrating.has(slot) || importing.has(slot));
+  const halfOpen = open.filter(
+    (slot) => migrating.get(slot) !== target.id || importing.get(slot) !== source.id,
+  );
   const seenElsewhere = toMove.filter((slot) => importing.has(slot) && !seenAtSource.has(slot));
-  const hasOpen = toClose.length > 0 || toMove.some((slot) => migrating.has(slot) || importing.has(slot));
-  return { toMove, toClose, halfOpen, seenElsewhere, hasOpen };
+  return { toMove, toClose, halfOpen, seenElsewhere, hasOpen: toClose.length + open.length > 0 };
 }

@@ -14,7 +14,7 @@ import type { Ends } from './ends.ts';
 export class ImportErrors {
   readonly #ends: Ends;
   readonly #isAffected: boolean;
-  /** The counter at the last look; undefined before the first. */
+  /** The counter at the last check; undefined before the first. */
   #count: number | undefined;
   #refused = 0;
 
@@ -27,11 +27,11 @@ export class ImportErrors {
   begin(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
     this.#count = undefined;
     this.#refused = 0;
-    return this.look(slots);
+    return this.check(slots);
   }
 
   /** The reason why the migration must be cancelled. Throws a TribError. */
-  async look(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
+  async check(slots: readonly SlotRange[]): Promise<AtomicMigrationFailed | undefined> {
     if (!this.#isAffected) return undefined;
     const info = await this.#ask();
     const target = formatAddress(this.#ends.target.address);

@@ -6,8 +6,8 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { retry } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -173,17 +173,10 @@ function firstPortion(
 }
 
 /** Retries while the target does not know of an earlier change of owners yet. */
-async function whenTargetAgrees({ clock }: StepContext, migrate: () => Promise<void>): Promise<void> {
-  const startMs = clock.monotonicMs();
-  for (;;) {
-    try {
-      return await migrate();
-    } catch (error) {
-      const isTemporary = error instanceof AtomicMigrationFailed && disagreesAboutOwner(error.failure.reason);
-      if (!isTemporary || clock.monotonicMs() - startMs > gossipMs) throw error;
-      await delay(clock, gossipPauseMs);
-    }
-  }
+function whenTargetAgrees({ clock }: StepContext, migrate: () => Promise<void>): Promise<void> {
+  const isTemporary = (error: unknown): error is AtomicMigrationFailed =>
+    error instanceof AtomicMigrationFailed && disagreesAboutOwner(error.failure.reason);
+  return retry(migrate, { clock, timeoutMs: gossipMs, pauseMs: gossipPauseMs, isTemporary });
 }
 
 /** Cancels a migration to a failed master. Throws a TribError ("unsafe") for any other. */

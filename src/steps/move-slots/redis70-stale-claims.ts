@@ -21,8 +21,8 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
-import { type Clock, pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
@@ -37,7 +37,7 @@ import type { Ends } from './ends.ts';
 const askAgainMs = 250;
 const pauseMs = 5;
 /** How long to wait for a packet from the source. */
-const patienceMs = 20_000;
+const packetTimeoutMs = 20_000;
 
 /** A slot of the source, and the master that the target is made to see as its owner. */
 export interface DecoyOwner {
@@ -49,19 +49,16 @@ export interface DecoyOwner {
 }
 
 /** How long to wait for a third master whose link or epoch has just changed. */
-const choicePatienceMs = 5000;
+const choiceTimeoutMs = 5000;
 
 /** Undefined if the target has no such bits, or if there is no suitable decoy. Throws a TribError. */
 export async function chooseDecoyOwner(
   ends: Ends,
   { clock }: Pick<StepContext, 'clock'>,
 ): Promise<DecoyOwner | undefined> {
-  const polling = { timeoutMs: choicePatienceMs, pauseMs: askAgainMs };
-  const choice = await pollFor(clock, polling, async () => {
-    const now = await chooseNow(ends);
-    return now === 'not yet' ? undefined : { now };
-  });
-  return choice?.now;
+  const polling = { clock, timeoutMs: choiceTimeoutMs, pauseMs: askAgainMs };
+  const choice = await poll(() => chooseNow(ends), { ...polling, until: (now) => now !== 'not yet' });
+  return choice === 'not yet' ? undefined : choice;
 }
 
 async function chooseNow(ends: Ends): Promise<DecoyOwner | undefined | 'not yet'> {
@@ -123,11 +120,16 @@ export async function clearStaleBits(
   // If the third master has a higher epoch, the target must first learn from it that it does not own the slot.
   const third = pool.at(peerOfLine(owner));
   const senders = ownerHigher && !own ? [third, source] : [source];
-  const returned = await untilReturned(clock, async (ask) => {
-    if (ask) await Promise.all(senders.map((sender) => requestPacket(sender, step.target.id)));
+  let nextRequestMs = 0;
+  const hasReturned = async ({ elapsedMs }: Attempt): Promise<boolean> => {
+    if (elapsedMs >= nextRequestMs) {
+      nextRequestMs = elapsedMs + askAgainMs;
+      await Promise.all(senders.map((sender) => requestPacket(sender, step.target.id)));
+    }
     const sourceSeen = (await fetchNodes(target)).find(({ id }) => id === step.source.id);
     return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
-  });
+  };
+  const returned = await poll(hasReturned, { clock, timeoutMs: packetTimeoutMs, pauseMs });
   if (!returned) await demandAll(target, setSlots([slot], 'NODE', step.source.id));
   if (own) await demandAll(target, setStable([slot]));
   if (returned) return;
@@ -135,17 +137,6 @@ export async function clearStaleBits(
   throw new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {
     hint: 'Slots cannot be moved safely. Open the bus ports between the two nodes.',
   });
-}
-
-/** Repeats `look` until it returns true or the time is over; `ask` is true when it should request packets. */
-async function untilReturned(clock: Clock, look: (ask: boolean) => Promise<boolean>): Promise<boolean> {
-  let askMs = clock.monotonicMs();
-  const found = await pollFor(clock, { timeoutMs: patienceMs, pauseMs }, async () => {
-    const ask = clock.monotonicMs() >= askMs;
-    if (ask) askMs = clock.monotonicMs() + askAgainMs;
-    return (await look(ask)) || undefined;
-  });
-  return found === true;
 }
 
 /** Makes a node send a packet to another one that it knows. If MEET is denied, wait for its regular PING. */

@@ -47,18 +47,33 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       await reportMoved(step, unreported, context);
       return step.formerIds !== undefined || returns > 0 ? 'done' : outcome;
     } catch (error) {
-      if (!(error instanceof TribError) || error instanceof KeysDiffer || error instanceof KeysStay)
-        throw error;
-      if (error instanceof KeysDropped) throw await stopMove(step, error, context);
+      if (!(error instanceof TribError)) throw error;
+      await refuseFinal(error, step, context);
       const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
       if (next !== step) step = next;
       else if (error instanceof AtomicMigrationFailed) moving = fallBackToMigrate(error, moving);
-      else if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
-      else if (!(await bothAnswer(step, context))) throw error;
-      else if (++returns > maxReturns) throw await stopMove(step, error, context);
+      else await refuseUnlessReturned(error, ++returns, step, context);
     }
   }
+}
+
+/** Throws the errors that no failover explains. */
+async function refuseFinal(error: TribError, step: MoveSlots, context: StepContext): Promise<void> {
+  if (error instanceof KeysDiffer || error instanceof KeysStay) throw error;
+  if (error instanceof KeysDropped) throw await stopMove(step, error, context);
+}
+
+/** Without a failover, a move continues only if an end has disconnected and is back. */
+async function refuseUnlessReturned(
+  error: TribError,
+  returns: number,
+  step: MoveSlots,
+  context: StepContext,
+): Promise<void> {
+  if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
+  if (!(await bothAnswer(step, context))) throw error;
+  if (returns > maxReturns) throw await stopMove(step, error, context);
 }
 
 async function bothAnswer({ source, target }: MoveSlots, context: StepContext): Promise<boolean> {

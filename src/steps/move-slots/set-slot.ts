@@ -11,11 +11,13 @@
  * the slot; but for the last slot of a move it learns from gossip, which clears its bits. See close.ts for when the
  * target may take slots.
  */
+
 import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
-import { pollFor, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { growing, poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import {
@@ -41,7 +43,7 @@ import { introduce } from '../meet/run.ts';
 import type { Ends } from './ends.ts';
 
 /** Reply timeout of other masters: they learn of the change from gossip as well. */
-const patienceWithOthersMs = 5000;
+const othersTimeoutMs = 5000;
 
 /**
  * Opens slots on both ends, and pipelines `questions` to the source right after, so that the replies describe slots
@@ -107,8 +109,7 @@ export async function retakeLostSlots({ step, target }: Ends, slots: readonly nu
 }
 
 /** A packet may wait 40 ms for an acknowledgement. Nodes that miss this limit are notified with SETSLOT. */
-const busPatienceMs = 500;
-const firstPauseMs = 1;
+const busTimeoutMs = 500;
 /** A replica that does not answer for longer is not waited for. */
 const answerTimeoutMs = 1000;
 
@@ -123,20 +124,19 @@ export async function learnsOwner(
   { clock }: StepContext,
   configEpoch = 0,
 ): Promise<boolean> {
-  const polling = { timeoutMs: busPatienceMs, pauseMs: firstPauseMs, longestPauseMs: busPatienceMs };
-  const learnt = await pollFor(clock, polling, async () => {
+  const knowsOwner = async (): Promise<boolean | 'no answer'> => {
     const lines = await fetchNodes(node).catch((error: unknown) => {
       // The node is unreachable, or loading data as a new replica.
       if (error instanceof TribError) return undefined;
       throw error;
     });
-    if (lines === undefined) return false;
+    if (lines === undefined) return 'no answer';
     const owner = lines.find(({ id }) => id === step.target.id);
     const known = SlotSet.fromRanges(owner?.slots ?? []);
-    const isCurrent = (owner?.configEpoch ?? 0) >= configEpoch;
-    return (isCurrent && slots.every((slot) => known.has(slot))) || undefined;
-  });
-  return learnt === true;
+    return (owner?.configEpoch ?? 0) >= configEpoch && slots.every((slot) => known.has(slot));
+  };
+  const polling = { clock, timeoutMs: busTimeoutMs, pauseMs: growing(1, busTimeoutMs) };
+  return (await poll(knowsOwner, polling)) === true;
 }
 
 /**
@@ -223,7 +223,7 @@ export async function notifyOthers(
     ends.others.map(async (other) => {
       try {
         if (await learnsOwner(other, ends, slots, context)) return;
-        refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: patienceWithOthersMs }));
+        refuseAny(other, commands, await other.pipeline(commands, { timeoutMs: othersTimeoutMs }));
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         context.emit({ type: 'retrying', node: other.address, reason: error.message });

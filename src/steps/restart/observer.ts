@@ -10,11 +10,11 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { poll, type StepContext, uninterruptible } from '../../runtime/context.ts';
+import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../runtime/context.ts';
 import { warning } from '../../runtime/events.ts';
 import { defaultRestartTimeoutMs, type Restarts } from '../../runtime/restarts.ts';
 import { survey } from '../../survey/survey.ts';
@@ -41,7 +41,7 @@ export class Observer {
     this.#id = id;
     this.#address = address;
     this.#context = context;
-    this.#pool = context.pool.impatient();
+    this.#pool = context.pool.withoutRetries();
   }
 
   get context(): StepContext {
@@ -80,21 +80,20 @@ export class Observer {
 
   /** Surveys until the condition holds. Throws a TribError ("timeout") that begins with `failure`, or Interrupted. */
   async until(condition: Condition, failure: string, hint = ''): Promise<void> {
-    const { clock, emit } = this.#context;
-    await poll(
-      { ...this.#context, joinTimeoutMs: this.timeoutMs },
-      async (elapsedMs) => {
-        const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
-        if (reason === undefined) return undefined;
-        emit({ type: 'waiting', missing: 1, example: reason });
-        await delay(clock, this.topology.nodes.length * pausePerNodeMs);
-        return reason;
-      },
-      (reason) =>
+    const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
+      const reason = (await this.#survey()) ?? condition(this.topology, elapsedMs);
+      return reason && stillWaiting(this.#context, reason);
+    };
+    await poll(whyNot, {
+      ...joinLimits(this.#context),
+      timeoutMs: this.timeoutMs,
+      pauseMs: (pauses) => defaultPauseMs(pauses, 0) + this.topology.nodes.length * pausePerNodeMs,
+      until: (reason) => reason === undefined,
+      giveUp: (reason) =>
         new TribError('timeout', `${failure}: ${reason}.`, {
           hint: `${hint} See ${this.checkCommand}. To wait longer, raise --restart-timeout.`.trim(),
         }),
-    );
+    });
   }
 
   /** Undefined for a master, and for a replica that has caught up. */

@@ -21,10 +21,10 @@ import {
 } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { type Observer, observing } from './observer.ts';
 import { handOver, whyUnfit } from './roles.ts';
 import { save } from './save.ts';
@@ -145,12 +145,13 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
 
 /** Waits for a new run ID. Returns false if the old process still answers after the join timeout. */
 async function untilRestarted(step: Restart, observer: Observer): Promise<boolean> {
-  const patienceMs = Math.min(observer.context.joinTimeoutMs, observer.timeoutMs);
+  const stopTimeoutMs = Math.min(observer.context.joinTimeoutMs, observer.timeoutMs);
   await observer.until(
     (topology, elapsedMs) => {
       const { node, name } = observer;
       if (restartedNode(step, topology) !== undefined) return undefined;
-      if (node.view !== undefined) return elapsedMs < patienceMs ? `${name} has not stopped yet` : undefined;
+      if (node.view !== undefined)
+        return elapsedMs < stopTimeoutMs ? `${name} has not stopped yet` : undefined;
       refuseNewIdentity(observer);
       return `${name} ${describeState(topology, node)}`;
     },

@@ -3,12 +3,12 @@
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
 
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { openRouter } from '../../survey/key-router.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';

@@ -4,12 +4,12 @@ import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
-import { delay, pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceFlags, parseInstances } from '../../protocol/text/sentinel.ts';
 import { hasNoGoodReplica } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
+import { type StepContext, stillWaiting } from '../../runtime/context.ts';
 import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
@@ -21,7 +21,7 @@ const pollMs = 10;
 const replyMs = 500;
 const orderReplyMs = 2000;
 /** How long writes wait for a replica that does not react to its promotion. */
-const longestPatienceMs = 10_000;
+const longestOverdueMs = 10_000;
 
 export interface Sentinels {
   /** The one that gets the order. */
@@ -48,10 +48,11 @@ export class FailoverOrder {
 
   /** Returns if the failover has begun or may have. Throws a TribError ("unsafe") if the Sentinel refuses. */
   async give(force: boolean): Promise<void> {
-    let refusal: string | undefined;
-    await pollFor(this.#context.clock, { timeoutMs: force ? freshInfoMs : 0, pauseMs: 200 }, async () => {
-      refusal = await this.#start();
-      return refusal !== undefined && hasNoGoodReplica(refusal) ? undefined : true;
+    const refusal = await poll(() => this.#start(), {
+      clock: this.#context.clock,
+      timeoutMs: force ? freshInfoMs : 0,
+      pauseMs: 200,
+      until: (reply) => reply === undefined || !hasNoGoodReplica(reply),
     });
     if (refusal !== undefined)
       throw new TribError('unsafe', `${nameOf(this.#sentinels.leader)} refused the failover: ${refusal}`);
@@ -85,45 +86,47 @@ export class FailoverOrder {
     }
   }
 
-  async #follow(candidates: readonly Server[]): Promise<Server | undefined> {
-    const { clock, emit, joinTimeoutMs } = this.#context;
-    const { leader, others } = this.#sentinels;
-    const patienceMs = Math.min(longestPatienceMs, joinTimeoutMs / 3);
-    const startMs = clock.monotonicMs();
-    let last = { activity: 'busy' as Activity, sinceMs: startMs };
-    for (;;) {
+  #follow(candidates: readonly Server[]): Promise<Server | undefined> {
+    const { clock, joinTimeoutMs } = this.#context;
+    const { leader } = this.#sentinels;
+    const overdueMs = Math.min(longestOverdueMs, joinTimeoutMs / 3);
+    let last = { activity: 'busy' as Activity, sinceMs: clock.monotonicMs() };
+    const findPromoted = async (): Promise<Server | undefined> => {
       const activity = await this.#activityOf(leader);
       if (activity !== last.activity) last = { activity, sinceMs: clock.monotonicMs() };
-      const isOverdue = clock.monotonicMs() - last.sinceMs > patienceMs;
+      const isOverdue = clock.monotonicMs() - last.sinceMs > overdueMs;
       // A replica that obeys after the Sentinel has given up is a master that no client is sent to.
       const isCalledOff = activity === 'idle' || this.#timeoutBefore !== undefined;
       const promoted = await this.#promotedAmong(candidates, isCalledOff);
       if (promoted !== undefined) return promoted;
-      if (activity === 'idle' || (activity === 'gone' && isOverdue)) {
-        // The others may take a master that is paused for down, and replace it themselves.
-        const activities = await Promise.all(others.map((other) => this.#activityOf(other)));
-        if (!activities.some((one) => one === 'busy' || one === 'promoting')) throw this.#ended(activity);
-      }
+      if (activity === 'idle' || (activity === 'gone' && isOverdue)) await this.#refuseEnded(activity);
       if (activity === 'promoting' && isOverdue) await this.#callOff();
-      const tookMs = clock.monotonicMs() - startMs;
-      if (tookMs > joinTimeoutMs) return undefined;
-      if (tookMs > orderReplyMs) {
-        const example = `the failover is under way, and ${nameOf(leader)} ${activity === 'silent' ? 'does not answer' : 'has not promoted a replica yet'}`;
-        emit({ type: 'waiting', missing: 1, example });
-      }
-      await delay(clock, tookMs > orderReplyMs ? 100 : pollMs);
-    }
+      return undefined;
+    };
+    return poll(findPromoted, {
+      clock,
+      timeoutMs: joinTimeoutMs,
+      pauseMs: (_, elapsedMs) => (elapsedMs > orderReplyMs ? 100 : pollMs),
+      onWait: (_, { elapsedMs }) => {
+        const state = last.activity === 'silent' ? 'does not answer' : 'has not promoted a replica yet';
+        if (elapsedMs > orderReplyMs)
+          stillWaiting(this.#context, `the failover is under way, and ${nameOf(leader)} ${state}`);
+      },
+    });
   }
 
-  #ended(activity: Activity): TribError {
+  async #refuseEnded(activity: Activity): Promise<void> {
+    // The others may take a master that is paused for down, and replace it themselves.
+    const activities = await Promise.all(this.#sentinels.others.map((one) => this.#activityOf(one)));
+    if (activities.some((one) => one === 'busy' || one === 'promoting')) return;
     const [leader, master] = [nameOf(this.#sentinels.leader), nameOf(this.#watched.master)];
     const [other = this.#sentinels.leader] = this.#sentinels.others;
     if (activity === 'gone')
-      return new TribError('failed', `${leader} has ended during the failover, and trib saw no promotion.`, {
+      throw new TribError('failed', `${leader} has ended during the failover, and trib saw no promotion.`, {
         hint: `See which server is the master: trib check ${nameOf(other)}`,
       });
     const reason = this.#timeoutBefore === undefined ? '' : ', because the replica did not react in time';
-    return new TribError('failed', `${leader} has given up the failover${reason}.`, {
+    throw new TribError('failed', `${leader} has given up the failover${reason}.`, {
       hint: `${master} is still the master. See the log of the Sentinel, and trib check ${leader}`,
     });
   }

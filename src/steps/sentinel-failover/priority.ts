@@ -1,7 +1,8 @@
 /** Makes Sentinels prefer one replica. */
+
 import type { Peer } from '../../client/peer.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
 import type { StepContext } from '../../runtime/context.ts';
@@ -33,8 +34,7 @@ export async function prefer(
     await settings.set(server, priorityName, String(priorityOf(server)), String(priority));
   const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
   emit({ type: 'waiting', missing: 1, example });
-  const deadlineMs = clock.monotonicMs() + priorityTimeoutMs;
-  for (;;) {
+  const isPreferred = async (): Promise<boolean> => {
     const listed = parseInstances(
       await pool.at(sentinel).demand(['SENTINEL', 'SLAVES', name], { repeatable: true }),
     );
@@ -51,10 +51,9 @@ export async function prefer(
         },
       );
     priorities.delete(nameOf(chosen));
-    if (own > 0 && [...priorities.values()].every((other) => other === 0 || other > own)) return true;
-    if (signal?.aborted === true) return false;
-    if (clock.monotonicMs() > deadlineMs)
-      throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
-    await delay(clock, 100);
-  }
+    return own > 0 && [...priorities.values()].every((other) => other === 0 || other > own);
+  };
+  if (await poll(isPreferred, { clock, signal, timeoutMs: priorityTimeoutMs, pauseMs: 100 })) return true;
+  if (signal.aborted) return false;
+  throw new TribError('timeout', `${nameOf(sentinel)} did not read the priority of the replicas.`);
 }

@@ -5,8 +5,8 @@
  */
 
 import type { Peer } from '../../client/peer.ts';
-import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
@@ -126,19 +126,23 @@ async function untilCaughtUp(
     throw new TribError('unsafe', `${nameOf(master)} does not report its replication offset.`);
   const deadlineMs = clock.monotonicMs() + catchUpMs;
   for (const replica of candidates) {
-    for (;;) {
+    const askBehind = async (): Promise<number | undefined> => {
       const view = await askServer(pool, replica);
       // After a restart, a master counts its offset from 0 again.
-      const behind = view.replicationId === replicationId ? goal - (view.offset ?? 0) : undefined;
-      if (behind !== undefined && behind <= 0) break;
-      if (clock.monotonicMs() > deadlineMs) {
+      return view.replicationId === replicationId ? goal - (view.offset ?? 0) : undefined;
+    };
+    await poll(askBehind, {
+      clock,
+      timeoutMs: deadlineMs - clock.monotonicMs(),
+      pauseMs: pollMs,
+      until: (behind) => behind !== undefined && behind <= 0,
+      giveUp: (behind) => {
         const state = behind === undefined ? 'has not synchronized with' : `is ${behind} bytes behind`;
-        throw new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
+        return new TribError('unsafe', `${nameOf(replica)} ${state} its master.`, {
           hint: 'Nothing was promoted. See trib check for the reason, or name another replica.',
         });
-      }
-      await delay(clock, pollMs);
-    }
+      },
+    });
   }
   return goal;
 }

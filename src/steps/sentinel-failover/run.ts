@@ -1,12 +1,12 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
-import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { Conflict } from '../../runtime/conflict.ts';
-import type { StepContext } from '../../runtime/context.ts';
+import { type StepContext, stillWaiting } from '../../runtime/context.ts';
 import { note, warning } from '../../runtime/events.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
@@ -95,16 +95,15 @@ interface Outcome {
  * does not end this.
  */
 async function untilAgreed(outcome: Outcome, context: StepContext): Promise<Server> {
-  const { clock, emit, joinTimeoutMs } = context;
-  const deadlineMs = clock.monotonicMs() + joinTimeoutMs;
-  for (;;) {
-    const example = await settledMaster(outcome, context);
-    if (typeof example !== 'string') return example;
-    if (clock.monotonicMs() > deadlineMs)
-      throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${example}.`);
-    emit({ type: 'waiting', missing: 1, example });
-    await delay(clock, 100);
-  }
+  const master = await poll(() => settledMaster(outcome, context), {
+    clock: context.clock,
+    timeoutMs: context.joinTimeoutMs,
+    pauseMs: 100,
+    until: (answer) => typeof answer !== 'string',
+    onWait: (missing) => stillWaiting(context, String(missing)),
+  });
+  if (typeof master !== 'string') return master;
+  throw new TribError('timeout', `${formatAddress(outcome.successor)} was promoted, but ${master}.`);
 }
 
 /** Returns the new master, or what is still missing. */

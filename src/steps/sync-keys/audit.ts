@@ -11,7 +11,7 @@ const turnMs = 250;
 export async function countDifference(syncer: Syncer): Promise<number | undefined> {
   const { source, target, scope } = syncer.ends;
   if (scope.hasPatterns) return undefined;
-  const [from, to] = await syncer.patiently(() => Promise.all([source.look(), target.look()]));
+  const [from, to] = await syncer.retry(() => Promise.all([source.survey(), target.survey()]));
   return Math.abs(scope.countIn(from) - scope.countIn(to));
 }
 
@@ -23,7 +23,7 @@ export async function audit(syncer: Syncer, context: StepContext): Promise<void>
     [source, target],
   ] as const) {
     for await (const names of onlyOn(data, other, syncer, context)) {
-      await syncer.patiently(() => syncer.copies.judge(names));
+      await syncer.retry(() => syncer.copies.judge(names));
       syncer.changes.addOverdue(names);
     }
   }
@@ -34,9 +34,9 @@ export async function audit(syncer: Syncer, context: StepContext): Promise<void>
 async function* onlyOn(data: DataSet, other: DataSet, syncer: Syncer, { clock }: StepContext) {
   const lister = new KeyLister(data, syncer.ends.scope);
   for (let roundMs = clock.monotonicMs(); ; ) {
-    const names = await syncer.patiently(() => lister.next());
+    const names = await syncer.retry(() => lister.next());
     if (names === undefined) return;
-    yield await syncer.patiently(() => absentFrom(other, names));
+    yield await syncer.retry(() => absentFrom(other, names));
     if (clock.monotonicMs() - roundMs < turnMs) continue;
     await syncer.round();
     roundMs = clock.monotonicMs();

@@ -3,12 +3,12 @@
 import { type Command, ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { BytesError } from '../../core/bytes.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { isExpiringHash } from '../../protocol/rdb/objects.ts';
 import { UnsupportedType } from '../../protocol/rdb/older-formats.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { isOutOfMemory, isUnknownCommand } from '../../protocol/text/server-replies.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import {

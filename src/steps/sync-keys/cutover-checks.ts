@@ -58,8 +58,8 @@ export function refuseMasters(unlockable: readonly Unlockable[]): void {
  */
 export async function checkKeys(ends: Ends, retry: Retry): Promise<string | undefined> {
   const { source, target, scope } = ends;
-  await retry(() => Promise.all([source.look(), target.look()]));
-  const { fromDb, onlyDb0 } = scope.selection;
+  await retry(() => Promise.all([source.survey(), target.survey()]));
+  const { fromDb } = scope.selection;
   const isCopied = (db: number): boolean => (fromDb === undefined ? scope.hasDatabase(db) : db === fromDb);
   const databases = [...keysByDatabase(ends)].sort(([a], [b]) => a - b);
   const uncopied = databases.flatMap(([db, keys]) =>
@@ -69,18 +69,8 @@ export async function checkKeys(ends: Ends, retry: Retry): Promise<string | unde
   const checksExpiries =
     targetAheadMs(ends) > clockToleranceMs && source.shards.some(({ info }) => infoVolatileKeys(info) > 0);
   if (scope.hasPatterns || checksExpiries) {
-    const lister = new KeyLister(source, new Scope({ fromDb, onlyDb0 }));
-    const examples: string[] = [];
-    let outside = 0;
-    isEmpty = true;
-    for (let names = await retry(() => lister.next()); names; names = await retry(() => lister.next())) {
-      const inside: KeyName[] = [];
-      for (const name of names)
-        if (scope.hasKey(name.key)) inside.push(name);
-        else if (outside++ < maxExamples) examples.push(nameOfKey(name));
-      isEmpty &&= inside.length === 0;
-      if (checksExpiries) await retry(() => refuseEarlyExpiry(ends, inside));
-    }
+    const { inside, outside, examples } = await scanKeys(ends, checksExpiries, retry);
+    isEmpty = inside === 0;
     if (outside > 0)
       uncopied.push(`${counted(outside, 'key')} outside the patterns, such as ${examples.join(', ')}`);
   }
@@ -91,6 +81,22 @@ export async function checkKeys(ends: Ends, retry: Retry): Promise<string | unde
     `The source has no ${scope.describe()}, so the cutover would copy nothing, and stop the writes to ${uncopied.join('; ')}.`,
     { hint: `${nothingStopped} Check --match, --exclude, --from-db and --only-db0.` },
   );
+}
+
+/** Counts the keys of the copied databases inside and outside the patterns. `examples`: of those outside. */
+async function scanKeys(ends: Ends, checksExpiries: boolean, retry: Retry) {
+  const { fromDb, onlyDb0 } = ends.scope.selection;
+  const lister = new KeyLister(ends.source, new Scope({ fromDb, onlyDb0 }));
+  const found = { inside: 0, outside: 0, examples: [] as string[] };
+  for (let names = await retry(() => lister.next()); names; names = await retry(() => lister.next())) {
+    const inside: KeyName[] = [];
+    for (const name of names)
+      if (ends.scope.hasKey(name.key)) inside.push(name);
+      else if (found.outside++ < maxExamples) found.examples.push(nameOfKey(name));
+    found.inside += inside.length;
+    if (checksExpiries) await retry(() => refuseEarlyExpiry(ends, inside));
+  }
+  return found;
 }
 
 /** Throws a TribError ("unsafe") if one of these keys lives on the source, but has expired by the clock of the target. */

@@ -42,8 +42,8 @@ export async function cutOver(
       );
   };
   // The cutover of other keys may have locked it.
-  const staysLocked = syncer.cutover === undefined && (await syncer.patiently(() => lock.holds()));
-  const retry: Retry = (read) => syncer.patiently(read);
+  const staysLocked = syncer.cutover === undefined && (await syncer.retry(() => lock.holds()));
+  const retry: Retry = (read) => syncer.retry(read);
   const copiedSince = watchCopies(syncer);
   const uncopied = await checkKeys(syncer.ends, retry);
   refuseMasters(await retry(() => lock.prepare()));

@@ -8,7 +8,7 @@ import { OnlyBalancer } from '../../survey/addresses.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { DataSet } from '../../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../../transfer/live/from-db.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import { poolOfSource } from '../import-keys/source.ts';
 
@@ -59,9 +59,11 @@ export async function openDataSet(
   const data = await DataSet.open(pool, seeds, masterName, fromDb);
   try {
     // Waiting cures a failover, but not a missing route.
-    const look = (): Promise<unknown> =>
-      data.look().catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
-    const result = await patiently(context, seeds[0] as Address, look);
+    const surveyNow = (): Promise<unknown> =>
+      data
+        .survey()
+        .catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
+    const result = await retryUnavailable(context, seeds[0] as Address, surveyNow);
     if (result instanceof OnlyBalancer) throw result;
     return data;
   } catch (error) {
@@ -105,8 +107,8 @@ function refuseSame(source: DataSet, target: DataSet): void {
 async function refuseLackingDatabase(source: DataSet, context: Context): Promise<void> {
   const { fromDb, pool, shards } = source;
   if (fromDb === 0 || source.databases.includes(0)) return;
-  const lacking = await patiently(context, shards[0]?.address as Address, async (isRepeated) => {
-    const [shard] = isRepeated ? await source.look() : shards;
+  const lacking = await retryUnavailable(context, shards[0]?.address as Address, async (isRepeated) => {
+    const [shard] = isRepeated ? await source.survey() : shards;
     return shard && (await lackingDatabases(pool.at(shard), [fromDb])).length > 0 ? shard : undefined;
   });
   if (lacking !== undefined) throw noSuchDatabase(formatAddress(lacking.address), fromDb);

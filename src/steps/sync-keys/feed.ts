@@ -6,7 +6,8 @@
 import { ConnectionLost, ifFailed } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { readStream } from '../../client/replication-link.ts';
-import { delay, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
+import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
@@ -18,7 +19,6 @@ const replicaTimeoutMs = 500;
 const replicaConnectMs = 1000;
 /** A replica that was behind or unreachable is tried again after this time. */
 const avoidMs = 10_000;
-const longestPauseMs = 200;
 
 export class Feed {
   readonly #source: DataSet;
@@ -71,21 +71,22 @@ export class Feed {
   }
 
   async #follow(): Promise<void> {
-    const { clock } = this.#source.pool;
-    for (let pauseMs = 1; !this.#isClosed && !this.isLost; ) {
+    const readUntilBroken = async ({ renew }: Attempt): Promise<boolean> => {
+      if (this.#isClosed) return true;
       this.#link = new AbortController();
       await this.#read(this.#link.signal).catch((error: unknown) => {
         this.failure = error;
       });
-      pauseMs = this.node === undefined ? Math.min(pauseMs * 2, longestPauseMs) : 1;
+      if (this.node !== undefined) renew();
       this.node = undefined;
-      if (!this.#isClosed) await delay(clock, pauseMs);
-    }
+      return this.#isClosed || this.isLost;
+    };
+    await poll(readUntilBroken, { clock: this.#source.pool.clock, pauseMs: growing(1, 200) });
   }
 
   async #read(signal: AbortSignal): Promise<void> {
     const { pool } = this.#source;
-    await this.#source.look();
+    await this.#source.survey();
     const { shard } = this;
     if (shard === undefined) return;
     const node = await this.#choose(shard);

@@ -3,8 +3,8 @@
 import { ConnectionLost } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
-import { pollFor } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { type Attempt, growing, poll } from '../../core/poll.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
@@ -61,23 +61,22 @@ export class Feeds {
   /** Resolves when the listener has all writes that happened before the call. Throws a TribError. */
   async catchUp(): Promise<void> {
     const { pool } = this.#source;
-    const idle = (await this.#source.look()).filter(({ info }) => !hasBacklog(info));
+    const idle = (await this.#source.survey()).filter(({ info }) => !hasBacklog(info));
     if (idle.length > 0) {
       await Promise.all(idle.map((shard) => createBacklog(pool.at(shard), pool.clock)));
-      await this.#source.look();
+      await this.#source.survey();
     }
-    const startMs = pool.clock.monotonicMs();
     let behind = this.#assign();
     for (const [feed] of behind) feed.triesReplicas = !this.isHurried;
-    await pollFor(pool.clock, { timeoutMs: maxWaitMs, pauseMs: 1, longestPauseMs: 10 }, async () => {
-      const waitedMs = pool.clock.monotonicMs() - startMs;
+    const isOver = ({ elapsedMs }: Attempt): boolean => {
       const isLate = (feed: Feed, { info }: Shard): boolean =>
-        waitedMs > (this.isHurried && feed.isInBacklog(info) ? hurriedBehindMs : maxBehindMs);
+        elapsedMs > (this.isHurried && feed.isInBacklog(info) ? hurriedBehindMs : maxBehindMs);
       for (const [feed, shard] of behind)
         feed.review(feed.shard ?? shard, isLate(feed, shard) && !hasReached(feed, shard));
       behind = behind.filter(([feed, shard]) => !hasReached(feed, shard));
-      return behind.length === 0 || behind.some(([feed]) => feed.isLost || !feed.shard) || undefined;
-    });
+      return behind.length === 0 || behind.some(([feed]) => feed.isLost || !feed.shard);
+    };
+    await poll(isOver, { clock: pool.clock, timeoutMs: maxWaitMs, pauseMs: growing(1, 10) });
     const [feed, shard] = behind[0] ?? [];
     if (feed === undefined || shard === undefined) return;
     throw (

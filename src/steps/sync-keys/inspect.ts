@@ -6,7 +6,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { Context } from '../../runtime/context.ts';
 import { warning } from '../../runtime/events.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { type Admission, cutoverIsFinal, refuseUnrecordedCutover } from './admit.ts';
@@ -122,15 +122,15 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     onKeys?.(compared);
   };
   const comparison = new Comparison(ends);
-  const look = (): Promise<unknown> => Promise.all([ends.source.look(), target.look()]);
+  const surveyNow = (): Promise<unknown> => Promise.all([ends.source.survey(), target.survey()]);
   const advance = async (isRepeated: boolean): Promise<boolean> => {
-    if (isRepeated) await look();
+    if (isRepeated) await surveyNow();
     return comparison.advance(use);
   };
-  await patiently(context, node, () => look().then(count));
-  while (await patiently(context, node, advance));
-  await patiently(context, node, async () => {
-    await look();
+  await retryUnavailable(context, node, () => surveyNow().then(count));
+  while (await retryUnavailable(context, node, advance));
+  await retryUnavailable(context, node, async () => {
+    await surveyNow();
     await count();
     await judge.finish();
   });

@@ -54,7 +54,7 @@ export class SourceLock {
 
   /** True if every master refuses writes. Throws a TribError. */
   async holds(): Promise<boolean> {
-    const shards = await this.#source.look();
+    const shards = await this.#source.survey();
     const all = await Promise.all(shards.map((shard) => settingsOf(this.#clientAt(shard))));
     return all.every((settings) => changesToLock(settings).length === 0);
   }
@@ -62,7 +62,7 @@ export class SourceLock {
   /** Connects to every node, and returns those that cannot be locked. Changes nothing. Throws a TribError. */
   async prepare(): Promise<Unlockable[]> {
     const { pool } = this.#source;
-    await this.#source.look();
+    await this.#source.survey();
     const roundTripsMs = new Map<string, number>();
     const denied = new Set<string>();
     const check = async (node: Peer): Promise<void> => {

@@ -30,7 +30,7 @@ export class Pass {
     const endMs = clock.monotonicMs() + turnMs;
     while (!this.isComplete && clock.monotonicMs() < endMs) await this.#next(parts);
     // A key that a scan does not find is a read too: its deletion can be lost in a failover.
-    for (const { position } of await parts.source.look()) parts.source.onRead(position);
+    for (const { position } of await parts.source.survey()) parts.source.onRead(position);
   }
 
   confirm(): void {

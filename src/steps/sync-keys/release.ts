@@ -12,8 +12,8 @@ import { serversOf } from '../../sentinel/group.ts';
 import { type FoundServer, findServer } from '../../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
 import { surveySeed } from '../../survey/survey.ts';
-import { lookOptions } from '../../transfer/live/ask-master.ts';
-import { isTemporary } from '../../transfer/live/patiently.ts';
+import { surveyOptions } from '../../transfer/live/ask-master.ts';
+import { isTemporary } from '../../transfer/live/retry-unavailable.ts';
 import { poolOfSource } from '../import-keys/source.ts';
 import { openSource, type SourceAddress } from './ends.ts';
 import { failureOf, type NodeFailure, Release } from './lock-node.ts';
@@ -67,7 +67,7 @@ async function findNodes(address: SourceAddress, context: Context): Promise<Foun
 
 /** `cause`: why the masters were not found. */
 async function withoutMaster(pool: ClientPool, address: SourceAddress, cause: TribError): Promise<Found> {
-  const given = await findEach(pool, address.source, (seed) => findServer(pool, seed, lookOptions));
+  const given = await findEach(pool, address.source, (seed) => findServer(pool, seed, surveyOptions));
   const [first] = given.nodes;
   if (first === undefined) throw cause;
   if (first.info.get('cluster_enabled') === '1') {
@@ -84,7 +84,7 @@ async function withoutMaster(pool: ClientPool, address: SourceAddress, cause: Tr
     .map((server) => server.address)
     // Sentinels list a replication link of trib as a replica with port 0.
     .filter(({ port }) => port !== 0);
-  return findEach(pool, listed, (one) => findListedServer(pool, group, { address: one }, lookOptions));
+  return findEach(pool, listed, (one) => findListedServer(pool, group, { address: one }, surveyOptions));
 }
 
 async function findEach(

@@ -10,7 +10,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import type { TribEvent } from '../../runtime/events.ts';
 import { note, warning } from '../../runtime/events.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { admit, continuing } from './admit.ts';
 import { audit, countDifference } from './audit.ts';
@@ -27,7 +27,7 @@ import { warnOfUsage } from './watch-usage.ts';
 /** A key that changes all the time is copied once in a round. */
 const roundMs = 100;
 const reportEveryMs = 250;
-const lastLookMs = 1000;
+const lastSurveyMs = 1000;
 /** A reshard of the target counts as finished when no slot has moved for this long. */
 const reshardQuietMs = 3000;
 
@@ -39,9 +39,9 @@ export function syncKeys(step: SyncKeys, context: StepContext): Promise<'done' |
     const checkpoint = new Checkpoint(step, ends);
     const watch = new Watch(ends.target, ends.scope);
     try {
-      const admission = await patiently(context, target[0] as Address, async () => {
+      const admission = await retryUnavailable(context, target[0] as Address, async () => {
         // What happens before the watch begins is a matter of the admission.
-        await ends.target.look();
+        await ends.target.survey();
         await watch.catchUp();
         watch.gaps.clear();
         return admit(step, ends, checkpoint);
@@ -190,8 +190,8 @@ class Sync {
 
   /** The account takes its count of the source from this report. */
   async #reportEnd(): Promise<void> {
-    const looking = this.#syncer.ends.source.look().catch(ifFailed(undefined));
-    this.#report((await within(this.#context.clock, lastLookMs, looking)) !== undefined);
+    const surveying = this.#syncer.ends.source.survey().catch(ifFailed(undefined));
+    this.#report((await within(this.#context.clock, lastSurveyMs, surveying)) !== undefined);
   }
 
   #report(isSourceKnown = true): void {

@@ -46,7 +46,7 @@ export async function copySnapshots(wanted: SlotSet, parts: Snapshotting): Promi
   if (wanted.size === 0 || typeof context.pace?.limits.keysPerSecond === 'number') return left;
   await copier.finish();
   parts.large.distrust();
-  const waiting = (await source.look()).filter((shard) => parts.scope.countIn([shard]) >= minKeys);
+  const waiting = (await source.survey()).filter((shard) => parts.scope.countIn([shard]) >= minKeys);
   const work = async (): Promise<void> => {
     for (let shard = waiting.pop(); shard !== undefined; shard = waiting.pop()) {
       const slots = SlotSet.fromRanges(closedSlots(shard));

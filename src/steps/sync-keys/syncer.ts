@@ -6,17 +6,18 @@
  * stream. The checkpoint satisfies it too.
  */
 
-import { delay, within } from '../../core/clock.ts';
+import { within } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
+import { poll } from '../../core/poll.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { note, warning } from '../../runtime/events.ts';
-import { patiently } from '../../transfer/live/patiently.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { allSlots } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import { Changes, inDatabases, type Rescan, UNKNOWN_DB } from './changes.ts';
@@ -134,13 +135,16 @@ export class Syncer {
     const { clock } = this.#context;
     if (!this.isUrgent) this.copyMovedSlots(0);
     const goalMs = clock.monotonicMs();
-    for (await this.round(); this.syncedMs < goalMs; await this.round())
-      if (!this.isScanning) await delay(clock, deferredPauseMs);
+    await poll(() => this.round(), {
+      clock,
+      pauseMs: () => (this.isScanning ? 0 : deferredPauseMs),
+      until: () => this.syncedMs >= goalMs,
+    });
   }
 
   /** Throws a TribError, or Interrupted. */
   round(): Promise<void> {
-    return patiently(this.#context, this.#step.source[0] as Address, () => this.#round());
+    return retryUnavailable(this.#context, this.#step.source[0] as Address, () => this.#round());
   }
 
   /** Schedules the slots that have moved on the target, once none has moved for `quietMs`: each pass scans the source. */
@@ -157,8 +161,8 @@ export class Syncer {
   }
 
   /** Repeats reads outside a round until they succeed. A round in between adopts new masters. */
-  patiently<T>(read: () => Promise<T>): Promise<T> {
-    return patiently(this.#context, this.#step.source[0] as Address, async (isRepeated) => {
+  retry<T>(read: () => Promise<T>): Promise<T> {
+    return retryUnavailable(this.#context, this.#step.source[0] as Address, async (isRepeated) => {
       if (isRepeated) await this.#round();
       return read();
     });
@@ -175,7 +179,7 @@ export class Syncer {
 
   /** Throws a TribError ("unsafe") if others have written to the target by now. */
   checkTarget(): Promise<void> {
-    return this.patiently(() => this.#checkTarget(true));
+    return this.retry(() => this.#checkTarget(true));
   }
 
   /** Adds to the error that ends the sync the writes of others that it may have overwritten. */
@@ -220,7 +224,7 @@ export class Syncer {
     await context.pace?.untilContinued(context.signal);
     if (!this.isScanning && !this.isUrgent) this.copies.doubtUnwatchedIfDue();
     const startMs = context.clock.monotonicMs();
-    await (this.#feeds?.catchUp() ?? this.ends.source.look());
+    await (this.#feeds?.catchUp() ?? this.ends.source.survey());
     await this.#checkTarget(this.isUrgent);
     if (!this.copies.allowsEdits) this.#large.distrust();
     changes.heardMs = startMs;
@@ -288,7 +292,7 @@ export class Syncer {
     const { source, target, scope } = this.ends;
     if (changed.length === 0) return;
     // After the changes were taken: a former owner still serves reads for a moment, but lacks the newest writes.
-    await source.look();
+    await source.survey();
     for (const db of [...source.databases, ...target.databases]) this.#databases.add(db);
     const databases = [...this.#databases].filter((db) => scope.hasDatabase(db));
     const names = inDatabases(changed, databases);

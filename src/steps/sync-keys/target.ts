@@ -41,7 +41,7 @@ export class Target {
 
   /** If the masters have changed, calls `onChange` with the slots that may have lost writes. Throws a TribError. */
   async check(onChange: (lost: SlotSet | undefined) => void): Promise<void> {
-    const shards = await this.data.look();
+    const shards = await this.data.survey();
     if (idsOf(shards) === this.#masters) return;
     const { pool } = this.data;
     this.payloadVersion = commonPayloadVersion(await formatsOf(pool, shards));
@@ -66,15 +66,15 @@ export class Target {
     const nowMs = this.#context.clock.monotonicMs();
     const isDue = !hasWritten && nowMs > this.#guardedMs + guardEveryMs;
     const idle = shards.flatMap((shard) => (isDue && this.#context.guards.of(shard)) || []);
-    await Promise.all(idle.map((guard) => guard.look()));
+    await Promise.all(idle.map((guard) => guard.check()));
     if (hasWritten || isDue) this.#guardedMs = nowMs;
     for (const { eviction } of [...guards, ...idle]) if (eviction !== undefined) throw eviction;
     this.#mark(shards, true);
   }
 
   /** Returns the masters. Throws a ConnectionLost if one has changed since `check`. */
-  async refuseNewMasters(looks = true): Promise<readonly Shard[]> {
-    const shards = looks ? await this.data.look() : this.data.shards;
+  async refuseNewMasters(surveys = true): Promise<readonly Shard[]> {
+    const shards = surveys ? await this.data.survey() : this.data.shards;
     if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
     return shards;
   }

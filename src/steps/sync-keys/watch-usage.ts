@@ -1,12 +1,12 @@
 /** Tells the operator whether the applications of a single server will work on a cluster. */
 
-import { pollFor } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
+import { poll } from '../../core/poll.ts';
 import type { SourceUsage } from '../../plan/reports.ts';
 import type { Context } from '../../runtime/context.ts';
 import { note, warning } from '../../runtime/events.ts';
-import { isTemporary } from '../../transfer/live/patiently.ts';
+import { isTemporary } from '../../transfer/live/retry-unavailable.ts';
 import type { Ends } from './ends.ts';
 import { type FeedListener, Feeds } from './feeds.ts';
 import { type SavedUsage, TRANSACTION, Usage } from './usage.ts';
@@ -14,7 +14,6 @@ import { type SavedUsage, TRANSACTION, Usage } from './usage.ts';
 type Emit = Context['emit'];
 
 export const defaultWatchMs = 3000;
-const pauseMs = 50;
 const maxListed = 5;
 
 /** Undefined for a cluster, whose applications keep its rules already. */
@@ -46,12 +45,7 @@ export async function watchUsage(
   try {
     await feeds.catchUp();
     emit(note(`Watching the writes of the source for ${time}.`));
-    await pollFor(
-      clock,
-      { timeoutMs: watchMs, pauseMs, longestPauseMs: pauseMs },
-      async () => signal?.aborted || undefined,
-    );
-    if (signal?.aborted) return;
+    if (await poll(() => signal.aborted, { clock, timeoutMs: watchMs })) return;
     await feeds.catchUp();
   } catch (error) {
     if (!isTemporary(error)) throw error;

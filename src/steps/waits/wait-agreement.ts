@@ -10,8 +10,8 @@ import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
-import { askPatiently } from '../../survey/ask-node.ts';
+import { type StepContext, stillWaiting, waitFor } from '../../runtime/context.ts';
+import { tryAskNodes } from '../../survey/ask-node.ts';
 import { introduceSome } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */
@@ -19,42 +19,35 @@ const nudgeAfterMs = 30;
 const nudgePauseMs = 400;
 
 export async function waitAgreement(step: WaitAgreement, context: StepContext): Promise<'done' | 'already'> {
-  let rounds = 0;
   let nextNudgeMs = nudgeAfterMs;
   let nudged = false;
-  await poll(
-    context,
-    async (elapsedMs) => {
-      rounds++;
-      const { nodes, answers } = await queryRelevant(step.nodes, context);
-      const views = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer));
-      const unanswered = answers.find((answer) => typeof answer === 'string');
-      if (unanswered !== undefined) return unanswered;
-      const outdated = outdatedPairs(views, { ...step, nodes });
-      const [example] = outdated;
-      if (example === undefined) {
-        if (!allAgreeAboutSlots(views)) return 'the nodes disagree about the owners of slots';
-        // MEET to a known node closes its old link; the other node opens a new one right after.
-        return nudged ? brokenLink(views, nodes) : undefined;
-      }
-      if (step.roles && elapsedMs >= nextNudgeMs) {
-        nextNudgeMs = elapsedMs + nudgePauseMs;
-        nudged = true;
-        // A node that does not know the other may have been told to forget it, and a MEET would add it again.
-        const acquainted = outdated.filter(([told, other]) => knows(views, other, told));
-        await introduceSome(acquainted, context);
-      }
-      const [told, viewer] = example;
-      const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;
-      context.emit({ type: 'waiting', missing: outdated.length, example: reason });
-      return reason;
-    },
-    (reason) =>
-      new TribError('timeout', `The nodes do not agree: ${reason}.`, {
-        hint: 'To see the differences, use trib check.',
-      }),
-  );
-  return rounds === 1 ? 'already' : 'done';
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `The nodes do not agree: ${reason}.`, {
+      hint: 'To see the differences, use trib check.',
+    });
+  return waitFor(context, giveUp, async ({ elapsedMs }) => {
+    const { nodes, answers } = await queryRelevant(step.nodes, context);
+    const views = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer));
+    const unanswered = answers.find((answer) => typeof answer === 'string');
+    if (unanswered !== undefined) return unanswered;
+    const outdated = outdatedPairs(views, { ...step, nodes });
+    const [example] = outdated;
+    if (example === undefined) {
+      if (!allAgreeAboutSlots(views)) return 'the nodes disagree about the owners of slots';
+      // MEET to a known node closes its old link; the other node opens a new one right after.
+      return nudged ? brokenLink(views, nodes) : undefined;
+    }
+    if (step.roles && elapsedMs >= nextNudgeMs) {
+      nextNudgeMs = elapsedMs + nudgePauseMs;
+      nudged = true;
+      // A node that does not know the other may have been told to forget it, and a MEET would add it again.
+      const acquainted = outdated.filter(([told, other]) => knows(views, other, told));
+      await introduceSome(acquainted, context);
+    }
+    const [told, viewer] = example;
+    const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;
+    return stillWaiting(context, reason, outdated.length);
+  });
 }
 
 /** Queries all nodes, but ignores failed ones without slots: their successors count. */
@@ -66,7 +59,7 @@ async function queryRelevant(
   readonly answers: readonly (readonly NodeView[] | string)[];
 }> {
   const parser = new NodesParser();
-  const asked = nodes.map((node) => ({ node, answer: askPatiently(pool, [node], parser) }));
+  const asked = nodes.map((node) => ({ node, answer: tryAskNodes(pool, [node], parser) }));
   // A node that does not answer may take long to time out; the first that answers already knows which have failed.
   const first = await Promise.any(
     asked.map(async ({ answer }) => {

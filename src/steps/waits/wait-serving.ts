@@ -5,28 +5,22 @@
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { poll, type StepContext } from '../../runtime/context.ts';
-import { askPatiently } from '../../survey/ask-node.ts';
+import { type StepContext, waitFor } from '../../runtime/context.ts';
+import { tryAskNodes } from '../../survey/ask-node.ts';
 
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
-  let rounds = 0;
-  await poll(
-    context,
-    async () => {
-      rounds++;
-      const views = await askPatiently(context.pool, nodes);
-      if (typeof views === 'string') return views;
-      const refusing = views.find(({ state }) => state === 'fail');
-      if (refusing !== undefined) return `${formatAddress(refusing.address)} still refuses clients`;
-      const unlinked = views.find(({ masterLinkUp }) => masterLinkUp === false);
-      if (unlinked !== undefined)
-        return `${formatAddress(unlinked.address)} is not connected to its master yet`;
-      return undefined;
-    },
-    (reason) =>
-      new TribError('timeout', `The cluster was created, but ${reason}.`, {
-        hint: 'To wait until it is available, use trib wait.',
-      }),
-  );
-  return rounds === 1 ? 'already' : 'done';
+  const giveUp = (reason: string) =>
+    new TribError('timeout', `The cluster was created, but ${reason}.`, {
+      hint: 'To wait until it is available, use trib wait.',
+    });
+  return waitFor(context, giveUp, async () => {
+    const views = await tryAskNodes(context.pool, nodes);
+    if (typeof views === 'string') return views;
+    const refusing = views.find(({ state }) => state === 'fail');
+    if (refusing !== undefined) return `${formatAddress(refusing.address)} still refuses clients`;
+    const unlinked = views.find(({ masterLinkUp }) => masterLinkUp === false);
+    if (unlinked !== undefined)
+      return `${formatAddress(unlinked.address)} is not connected to its master yet`;
+    return undefined;
+  });
 }

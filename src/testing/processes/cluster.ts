@@ -37,7 +37,7 @@ export class ProcessCluster extends TestCluster {
     super();
     this.access = processes.access;
     this.#processes = processes;
-    this.#pool = openPool(this.access.options, { connectTimeoutMs, patienceMs: 0 });
+    this.#pool = openPool(this.access.options, { connectTimeoutMs, retryTimeoutMs: 0 });
     const all = processes.started.map(({ port }) => new ProcessNode(port, processes, this.#pool));
     this.nodes = all.slice(0, all.length - spares);
     this.spares = all.slice(all.length - spares);

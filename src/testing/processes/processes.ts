@@ -1,4 +1,5 @@
 /** The processes of a test cluster and their folder. Both end with the test process. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

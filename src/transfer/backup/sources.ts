@@ -3,6 +3,7 @@
  * master; otherwise the master. A replica is synchronized if it has reached the offset that its master had at the
  * start, so that it has all earlier writes.
  */
+
 import { ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import {
@@ -12,8 +13,9 @@ import {
   slotHolders,
   type Topology,
 } from '../../cluster/topology.ts';
-import { type Clock, pollFor } from '../../core/clock.ts';
+import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 
 export interface ShardSource {
@@ -63,11 +65,11 @@ async function sourceOf(
   if (linked.length === 0) return master;
   const wanted = await offsetOf(master, pool, 'master_repl_offset');
   if (wanted === undefined) return master;
-  const replica = await pollFor(clock, { timeoutMs: catchUpMs, pauseMs }, async () => {
+  const findSynced = async (): Promise<ClusterNode | undefined> => {
     const offsets = await Promise.all(linked.map((node) => offsetOf(node, pool, 'slave_repl_offset')));
     return linked.find((_, index) => (offsets[index] ?? -1) >= wanted);
-  });
-  return replica ?? master;
+  };
+  return (await poll(findSynced, { clock, timeoutMs: catchUpMs, pauseMs })) ?? master;
 }
 
 /** Replication offset; undefined if the node does not report it or a replica has lost its master. */

@@ -14,7 +14,7 @@ export interface View extends Peer {
   readonly lines: readonly NodeLine[];
 }
 
-export const lookOptions = { timeoutMs: 3000 };
+export const surveyOptions = { timeoutMs: 3000 };
 const sections = ['server', 'persistence', 'replication', 'keyspace'].map((section) => ['INFO', section]);
 
 /** Throws a TribError. */
@@ -22,7 +22,7 @@ export async function askMaster(pool: ClientPool, peer: Peer, isCluster: boolean
   const client = pool.at(peer, 'layout');
   const { address } = client;
   const replies = await client
-    .demandAll(isCluster ? [...sections, clusterNodes] : sections, lookOptions)
+    .demandAll(isCluster ? [...sections, clusterNodes] : sections, surveyOptions)
     .catch(asTemporary);
   const lines = isCluster ? parseNodes(String(replies.pop())) : [];
   const info = parseInfo(replies.join('\n'));

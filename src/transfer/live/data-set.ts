@@ -11,8 +11,8 @@ import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { delay } from '../../core/clock.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
@@ -51,19 +51,19 @@ const maxRedirections = 10;
 export class DataSet {
   /** Its requests fail at once if a node is gone. */
   readonly pool: ClientPool;
-  readonly router = new KeyRouter(() => this.look());
+  readonly router = new KeyRouter(() => this.survey());
   readonly #find: Finder;
   #layout!: Layout;
-  /** For each slot the nodes that may have its keys, and the last look at which these changed. */
+  /** For each slot the nodes that may have its keys, and the last survey at which these changed. */
   #holders: string[] = [];
   readonly #changedAt = new Uint32Array(SLOT_COUNT);
   #signature = '';
   #running: Promise<unknown> = Promise.resolve();
   #next: Promise<readonly Shard[]> | undefined;
-  looks = 0;
+  surveys = 0;
   /** This database and database 0 swap their numbers: in the names of keys, in `databases` and in the INFO of shards. */
   readonly fromDb: number;
-  /** The clock of each master at the last look. */
+  /** The clock of each master at the last survey. */
   clocks: readonly ClockOffset[] = [];
   /** Called before the replies of a master are used. May throw. */
   onRead: (position: Position) => void = () => {};
@@ -78,7 +78,7 @@ export class DataSet {
     this.#find = find;
   }
 
-  /** Opens its own connections, with the settings of `like`. Call `look` next. Throws a TribError. */
+  /** Opens its own connections, with the settings of `like`. Call `survey` next. Throws a TribError. */
   static async open(
     like: ClientPool,
     seeds: readonly Address[],
@@ -87,7 +87,7 @@ export class DataSet {
   ): Promise<DataSet> {
     // Reading every key would otherwise erase what a cache knows about their use.
     const pool = new ClientPool(
-      { ...like.options, patienceMs: 0, noTouch: true },
+      { ...like.options, retryTimeoutMs: 0, noTouch: true },
       like.clock,
       like.directory,
     );
@@ -107,14 +107,14 @@ export class DataSet {
     return this.#layout.shards;
   }
 
-  /** The databases that had keys at the last look. */
+  /** The databases that had keys at the last survey. */
   get databases(): number[] {
     return [
       ...new Set(this.shards.flatMap(({ info }) => infoDatabases(info).map(({ database }) => database))),
     ];
   }
 
-  /** The keys of each master at the last look, by the numbers that the servers use. For messages. */
+  /** The keys of each master at the last survey, by the numbers that the servers use. For messages. */
   get realDatabases(): DatabaseKeys[] {
     return this.shards
       .flatMap(({ info }) => infoDatabases(info))
@@ -141,19 +141,19 @@ export class DataSet {
   }
 
   /** Queries the masters; the result is never older than the call. Throws a TribError. */
-  look(): Promise<readonly Shard[]> {
+  survey(): Promise<readonly Shard[]> {
     this.#next ??= this.#running.then(() => {
-      const looking = this.#look();
+      const surveying = this.#survey();
       this.#next = undefined;
-      this.#running = outcomeIgnored(looking);
-      return looking;
+      this.#running = outcomeIgnored(surveying);
+      return surveying;
     });
     return this.#next;
   }
 
-  /** `looks`: an earlier value of the field. */
-  hasMoved(slot: number, looks: number): boolean {
-    return (this.#changedAt[slot] ?? 0) > looks;
+  /** `surveys`: an earlier value of the field. */
+  hasMoved(slot: number, surveys: number): boolean {
+    return (this.#changedAt[slot] ?? 0) > surveys;
   }
 
   /**
@@ -179,12 +179,12 @@ export class DataSet {
     this.pool.close();
   }
 
-  async #look(): Promise<readonly Shard[]> {
+  async #survey(): Promise<readonly Shard[]> {
     const startMs = this.pool.clock.nowMs();
     const found = await this.#find(this.#layout);
     const swapped = (shard: Shard): Shard => ({ ...shard, info: swapInInfo(shard.info, this.fromDb) });
     this.#layout = this.fromDb === 0 ? found : { ...found, shards: found.shards.map(swapped) };
-    this.looks++;
+    this.surveys++;
     const { shards, lines, nodes } = this.#layout;
     const importers = new Map(shards.flatMap(({ id, importing }) => importing.map((slot) => [slot, id])));
     this.router.update({ masters: shards, lines, reached: nodes, importers });
@@ -213,21 +213,25 @@ export class DataSet {
       for (const { first, last } of slots) holders.fill(id, first, last + 1);
     for (const { id, importing } of shards) for (const slot of importing) holders[slot] += ` ${id}`;
     for (let slot = 0; slot < SLOT_COUNT; slot++)
-      if (holders[slot] !== this.#holders[slot]) this.#changedAt[slot] = this.looks;
+      if (holders[slot] !== this.#holders[slot]) this.#changedAt[slot] = this.surveys;
     this.#holders = holders;
   }
 
   async #run(requests: readonly Request[], encode: Encoder, once: boolean): Promise<Answer[]> {
-    for (let left = requests, hops = 0; left.length > 0; hops++) {
-      if (hops > maxRedirections) throw new ConnectionLost('The masters disagree about the owner of a slot.');
-      if (hops > 1) await delay(this.pool.clock, hops);
+    let left = requests;
+    const sendLeft = async ({ count }: Attempt): Promise<boolean> => {
+      if (count > maxRedirections + 1)
+        throw new ConnectionLost('The masters disagree about the owner of a slot.');
       const groups = groupByPlace(
         left,
         ({ key, importer }) => importer ?? (this.router.of(keySlot(key)) as Peer),
       );
       await allEnded(groups.map(([node, group]) => this.#send(node, group, encode, once)));
       left = left.filter(({ answer }) => answer === undefined);
-    }
+      return left.length === 0;
+    };
+    // The first redirection is followed at once.
+    await poll(sendLeft, { clock: this.pool.clock, pauseMs: (pauses) => (pauses === 0 ? 0 : pauses + 1) });
     return requests.map(({ answer }) => answer as Answer);
   }
 

@@ -12,7 +12,7 @@ import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/i
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
 import { findListedServer, refuseOtherGroups, surveySentinel } from '../../survey/sentinels.ts';
-import { askMaster, asTemporary, lookOptions, type View } from './ask-master.ts';
+import { askMaster, asTemporary, surveyOptions, type View } from './ask-master.ts';
 import { allSlots, type Finder, type Layout, positionIn } from './shard.ts';
 
 const maxReplicaChain = 8;
@@ -23,13 +23,13 @@ export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finde
   let seenMs = 0;
   const refused = new Set<string>();
   const findAnew = async (earlier: Layout | undefined): Promise<View> => {
-    const answers = await Promise.allSettled(seeds.map((seed) => findServer(pool, seed, lookOptions)));
+    const answers = await Promise.allSettled(seeds.map((seed) => findServer(pool, seed, surveyOptions)));
     const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
     const failure: unknown = answers.find((answer) => answer.status === 'rejected')?.reason;
     const sinceMs = pool.clock.monotonicMs() - seenMs;
     const isOwn = (server: FoundServer): boolean => {
       if (earlier === undefined || sharesName(earlier, server)) return true;
-      // Remember a refusal: the uptime is not exact, so a later look could accept the same server.
+      // Remember a refusal: the uptime is not exact, so a later survey could accept the same server.
       if (!isRestartOf(earlier, server, sinceMs)) refused.add(server.id);
       return !refused.has(server.id);
     };
@@ -66,7 +66,7 @@ export function sentinelFinder(
     if (earlier === undefined) await refuseOtherGroups(pool, group, seeds);
     const watched = findMasterNamed(group, name, '--from-master');
     const names = group.sentinels.flatMap(({ id }) => (id === '' ? [] : `${id} ${watched.name}`));
-    const server = await findListedServer(pool, group, watched.master, lookOptions).catch(asTemporary);
+    const server = await findListedServer(pool, group, watched.master, surveyOptions).catch(asTemporary);
     const master = await askMaster(pool, server, false);
     if (master.info.get('role') !== 'master')
       throw new ConnectionLost(`${formatAddress(master.address)} is no longer a master.`);
@@ -125,7 +125,7 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
     const address = { host: info.get('master_host') ?? '', port: infoNumber(info, 'master_port') ?? 0 };
     const master =
       given.find((other) => other.info.get('role') === 'master' && sharesHistory(other.info, info)) ??
-      (await findServer(pool, address, lookOptions).catch(asTemporary).catch(aboutMasterOf(view.address)));
+      (await findServer(pool, address, surveyOptions).catch(asTemporary).catch(aboutMasterOf(view.address)));
     if (master.id === view.id || !sharesHistory(master.info, info))
       throw new OtherServer(
         address,

@@ -10,12 +10,12 @@ import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { KeyName } from '../write/entries.ts';
 import { type DataSet, masterAt } from './data-set.ts';
-import { isTemporary } from './patiently.ts';
+import { isTemporary } from './retry-unavailable.ts';
 import type { Scope } from './scope.ts';
 import { allSlots, type Shard } from './shard.ts';
 
 const scanCount = 1000;
-const lookEveryMs = 500;
+const surveyEveryMs = 500;
 
 /** The slots for which one master is scanned in one database. */
 interface Scan {
@@ -32,8 +32,8 @@ export class KeyLister {
   #slots: SlotSet;
   readonly #failed: SlotSet;
   #scans: Scan[] = [];
-  #looks = 0;
-  #lookedMs = 0;
+  #surveys = 0;
+  #surveyedMs = 0;
 
   constructor(data: DataSet, scope: Scope, slots = SlotSet.fromRanges(allSlots)) {
     this.#data = data;
@@ -48,9 +48,9 @@ export class KeyLister {
     const [scan] = this.#scans;
     const nowMs = this.#data.pool.clock.monotonicMs();
     // A slot that moves away and back must be seen in between.
-    if (scan === undefined || nowMs - this.#lookedMs > lookEveryMs) {
-      await this.#data.look();
-      this.#lookedMs = nowMs;
+    if (scan === undefined || nowMs - this.#surveyedMs > surveyEveryMs) {
+      await this.#data.survey();
+      this.#surveyedMs = nowMs;
     }
     if (scan === undefined) {
       this.#planPass();
@@ -67,12 +67,12 @@ export class KeyLister {
   }
 
   #planPass(): void {
-    const { shards, databases, looks } = this.#data;
+    const { shards, databases, surveys } = this.#data;
     const isLeft = (slot: number): boolean =>
-      this.#failed.has(slot) || this.#data.hasMoved(slot, this.#looks);
+      this.#failed.has(slot) || this.#data.hasMoved(slot, this.#surveys);
     this.#slots = new SlotSet([...this.#slots].filter(isLeft));
     this.#failed.clear();
-    this.#looks = looks;
+    this.#surveys = surveys;
     const scansOf = (shard: Shard, held: Iterable<number>): Scan[] => {
       const slots = new SlotSet([...held].filter((slot) => this.#slots.has(slot)));
       const scanned = slots.size === 0 ? [] : databases.filter((db) => this.#scope.hasDatabase(db));

@@ -5,6 +5,7 @@
 
 import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
+import { growing } from '../../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import {
   isAccessDenied,
@@ -52,16 +53,19 @@ function authWords(credentials: Credentials | undefined): string[] {
 }
 
 /** MIGRATE connects and may retry once, each within its timeout, and other commands may be queued before it. */
-const replyPatienceFactor = 4;
-const replyPatienceMs = 15_000;
+const replyTimeoutFactor = 4;
+const replyMarginMs = 15_000;
 
 /** Reply timeout for a MIGRATE with the given timeout. */
 export function replyTimeoutMs(timeoutMs: number): number {
-  return timeoutMs * replyPatienceFactor + replyPatienceMs;
+  return timeoutMs * replyTimeoutFactor + replyMarginMs;
 }
 
 /** "gone": the source no longer has any of the keys. "busy": the target already has some of them. */
 export type Verdict = 'moved' | 'gone' | 'busy';
+
+/** For `retry`: keys that cannot be sent are given up after this time without progress. */
+export const transferRetries = { timeoutMs: 30_000, pauseMs: growing(20, 1000) };
 
 /** An error reply that is expected to be temporary. */
 export class TemporaryError extends Error {
@@ -87,7 +91,7 @@ export function judgeMigrate(reply: Reply, source: Address, target: Address): Ve
 export function cannotSend(
   source: Address,
   target: Address,
-  { waitedMs }: { readonly waitedMs: number },
+  waitedMs: number,
   reason: string,
   hint: string,
 ): TribError {

@@ -100,7 +100,7 @@ export class Sender {
     // After a failover, clients miss the keys of open slots until the move has followed it.
     const stop = {
       get aborted() {
-        return signal?.aborted === true || lost?.signal.aborted === true;
+        return signal.aborted || lost?.signal.aborted === true;
       },
     };
     await pace?.throttle.giveWay(source, stop);

@@ -3,9 +3,11 @@
  * target that loads data or a lost connection. If both nodes have a key, compares the copies and leaves different
  * ones, unless the operator chose --replace. Source: https://redis.io/commands/migrate, cluster.c migrateCommand.
  */
+
 import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
+import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isTemporaryError } from '../../protocol/text/server-replies.ts';
 import type { StepContext } from '../../runtime/context.ts';
@@ -15,8 +17,7 @@ import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
 import type { SizeGuard } from './large-keys.ts';
-import { cannotSend, judgeMigrate, TemporaryError, type Verdict } from './migrate.ts';
-import { Patience } from './patience.ts';
+import { cannotSend, judgeMigrate, TemporaryError, transferRetries, type Verdict } from './migrate.ts';
 import { Sender } from './sender.ts';
 
 /** The nodes between which keys move, and which of them serves the slot. */
@@ -41,6 +42,13 @@ interface Batch {
   readonly slot: number;
   readonly database: number;
   readonly keys: readonly Buffer[];
+}
+
+/** How far the keys of one slot and database have moved. */
+interface Progress extends Omit<Batch, 'keys'> {
+  /** Keys that stay, by key as latin1. */
+  readonly staying: Map<string, StuckKey>;
+  moved: number;
 }
 
 /** Keys of a slot that were listed when it was opened. */
@@ -98,12 +106,14 @@ export class SlotDrainer {
     slots: readonly SmallSlot[],
     onMoved: (small: SmallSlot, keys: number) => void,
   ): Promise<void> {
-    const { moveOptions, pace, signal, emit, clock } = this.#context;
+    const { moveOptions, pace, signal, emit } = this.#context;
     const report = (small: SmallSlot, keys: number): void => {
       if (keys > 0) emit({ type: 'keys-moved', slot: small.slot, keys });
       onMoved(small, keys);
     };
-    try {
+    const send = async ({ count }: Attempt): Promise<void> => {
+      // After a failure and its pause, `drain` finds out what is left of each slot.
+      if (count > 1) return;
       const batches = slots.map(({ keys }) => keys);
       const all = ([] as Buffer[]).concat(...batches);
       if ((await this.#guard.fit(all)).now.length < all.length) return;
@@ -120,9 +130,8 @@ export class SlotDrainer {
         this.#judge(reply);
         report(small, small.keys.length - (await this.#settleCopies({ ...small, database: 0 })).length);
       }
-    } catch (error) {
-      await this.#pauseFor(error, new Patience(clock));
-    }
+    };
+    await this.#retry(send, Number.POSITIVE_INFINITY);
   }
 
   /** Command that lists keys of a slot for the next MIGRATE, plus `staying` keys that are listed again. */
@@ -146,17 +155,12 @@ export class SlotDrainer {
   }
 
   /** Databases of the source with keys. */
-  async #databases(): Promise<number[]> {
-    const patience = new Patience(this.#context.clock);
-    for (;;) {
-      try {
-        const [reply] = await this.#ends.source.pipeline([keyspaceCommand], { repeatable: true });
-        if (reply instanceof ReplyError) this.#judge(reply);
-        return databasesIn(reply);
-      } catch (error) {
-        await this.#pauseFor(error, patience);
-      }
-    }
+  #databases(): Promise<number[]> {
+    return this.#retry(async () => {
+      const [reply] = await this.#ends.source.pipeline([keyspaceCommand], { repeatable: true });
+      if (reply instanceof ReplyError) this.#judge(reply);
+      return databasesIn(reply);
+    });
   }
 
   /** Adds to `stuck`; returns the number of moved keys. */
@@ -166,47 +170,49 @@ export class SlotDrainer {
     listed: Reply | undefined,
     stuck: StuckKey[],
   ): Promise<number> {
-    const { moveOptions, pace, signal } = this.#context;
-    const replace = moveOptions.replace && this.#ends.targetServes !== true;
-    /** Keys that stay, by key as latin1. */
-    const staying = new Map<string, StuckKey>();
-    let keys: readonly Buffer[] | undefined = listed === undefined ? undefined : this.#keysOf(listed);
-    let moved = 0;
-    const patience = new Patience(this.#context.clock);
-    for (;;) {
-      try {
+    const progress: Progress = { slot, database, staying: new Map(), moved: 0 };
+    const first = listed === undefined ? undefined : this.#keysOf(listed);
+    await this.#retry(async ({ count, renew }) => {
+      // After a failure, keys that arrived are no longer listed; those on both nodes are found by the next attempt.
+      let keys: readonly Buffer[] | undefined = count === 1 ? first : undefined;
+      for (const { staying } = progress; ; ) {
         keys ??= await this.#list(slot, database, staying.size);
         if (staying.size > 0) keys = keys.filter((key) => !staying.has(key.latin1Slice()));
-        if (keys.length === 0) break;
-        const { now, stays } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
-        if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
-        keys = undefined;
-        if (now.length === 0) continue;
-        const batch: Batch = { slot, database, keys: now };
-        // After an interruption, open slots are finished without a rate limit.
-        if (await pace?.pass(now.length, signal)) patience.renew();
-        // Listing the remaining keys in the same pipeline saves a round trip.
-        const [reply = null, next = null] = await this.#send(database, [now], replace, [
-          this.listKeys(slot, staying.size),
-        ]);
-        const verdict = this.#judge(reply);
-        const differing = verdict === 'busy' ? await this.#settleCopies(batch) : [];
-        for (const key of differing) staying.set(key.latin1Slice(), { key, database, why: 'differs' });
-        const gone = now.length - differing.length;
-        if (verdict !== 'gone' && gone > 0) {
-          moved += gone;
-          this.#context.emit({ type: 'keys-moved', slot, keys: gone });
-        }
-        patience.renew();
-        keys = verdict === 'busy' ? undefined : this.#keysOf(next);
-      } catch (error) {
-        // Keys that arrived are no longer listed; those on both nodes are found by the next attempt.
-        keys = undefined;
-        await this.#pauseFor(error, patience);
+        if (keys.length === 0) return;
+        keys = await this.#moveSome(keys, progress, renew);
       }
+    });
+    stuck.push(...progress.staying.values());
+    return progress.moved;
+  }
+
+  /** Sends one MIGRATE. Returns the next keys, or undefined if they must be listed. */
+  async #moveSome(
+    keys: readonly Buffer[],
+    progress: Progress,
+    renew: () => void,
+  ): Promise<Buffer[] | undefined> {
+    const { moveOptions, pace, signal, emit } = this.#context;
+    const { slot, database, staying } = progress;
+    const replace = moveOptions.replace && this.#ends.targetServes !== true;
+    const { now, stays } = await this.#guard.fit(keys.slice(0, this.batchKeys), database);
+    if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
+    if (now.length === 0) return undefined;
+    // After an interruption, open slots are finished without a rate limit.
+    if (await pace?.pass(now.length, signal)) renew();
+    // Listing the remaining keys in the same pipeline saves a round trip.
+    const listing = this.listKeys(slot, staying.size);
+    const [reply = null, next = null] = await this.#send(database, [now], replace, [listing]);
+    const verdict = this.#judge(reply);
+    const differing = verdict === 'busy' ? await this.#settleCopies({ slot, database, keys: now }) : [];
+    for (const key of differing) staying.set(key.latin1Slice(), { key, database, why: 'differs' });
+    const gone = now.length - differing.length;
+    if (verdict !== 'gone' && gone > 0) {
+      progress.moved += gone;
+      emit({ type: 'keys-moved', slot, keys: gone });
     }
-    stuck.push(...staying.values());
-    return moved;
+    renew();
+    return verdict === 'busy' ? undefined : this.#keysOf(next);
   }
 
   async #list(slot: number, database: number, staying: number): Promise<readonly Buffer[]> {
@@ -270,17 +276,25 @@ export class SlotDrainer {
     return keysIn(reply);
   }
 
-  async #pauseFor(error: unknown, patience: Patience): Promise<void> {
+  #retry<Result>(
+    work: (attempt: Attempt) => Promise<Result>,
+    timeoutMs = transferRetries.timeoutMs,
+  ): Promise<Result> {
     const { source, targetForSource, lost, targetServes } = this.#ends;
-    if (!isTemporary(error) || lost?.signal.aborted === true) throw error;
-    if (patience.isOver()) {
-      if (!(error instanceof TemporaryError)) throw error;
-      const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
-      const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
-      throw cannotSend(source.address, targetForSource, patience, error.message, hint);
-    }
-    this.#context.emit({ type: 'retrying', node: source.address, reason: error.message });
-    await patience.pause();
+    const { clock, emit } = this.#context;
+    return retry(work, {
+      ...transferRetries,
+      clock,
+      timeoutMs,
+      isTemporary: (error): error is Error => isTemporary(error) && lost?.signal.aborted !== true,
+      onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
+      giveUp: (error, waitedMs) => {
+        if (!(error instanceof TemporaryError)) return error;
+        const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
+        const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
+        return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
+      },
+    });
   }
 }
 

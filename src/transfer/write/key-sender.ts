@@ -7,8 +7,9 @@
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { allEnded } from '../../core/all-ended.ts';
-import { TribError } from '../../core/errors.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
@@ -18,12 +19,12 @@ import {
   isRefusedForNow,
   isUnreadablePayload,
 } from '../../protocol/text/server-replies.ts';
-import { Interrupted, type StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../runtime/context.ts';
 import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
+import { transferRetries } from '../migrate/migrate.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
-import { Patience } from '../migrate/patience.ts';
 import { commandsOfReading, readCopies } from '../read-copies.ts';
 import type { ServerClock } from '../server-clock.ts';
 import {
@@ -81,23 +82,33 @@ export class KeySender {
 
   /** Resolves when every entry is settled. Throws a TribError. */
   async deliver(entries: readonly Entry[]): Promise<void> {
+    const { clock, signal, emit } = this.#context;
     let left = entries;
-    const patience = new Patience(this.#context.clock);
-    for (let rounds = 0; left.length > 0; rounds++) {
+    let hasFailed = false;
+    const isOver = (): boolean => left.length === 0 || this.#isStopped;
+    const sendLeft = async ({ renew }: Attempt): Promise<Round> => {
+      // The failed node may no longer be the master.
+      if (hasFailed) await tryRefresh(this.#destination.router);
       const round = new Round();
       await this.#attempt(left, round);
-      if (round.again.length < left.length) patience.renew();
+      if (round.again.length < left.length) renew();
       left = round.again;
-      if (left.length === 0 || this.#isStopped) return;
-      if (round.reason === '' && rounds === 0) continue;
-      if (round.reason !== '' && this.#context.signal.aborted) throw new Interrupted();
-      if (patience.isOver()) throw gaveUp(patience.waitedMs, round.reason);
-      if (round.node !== undefined)
-        this.#context.emit({ type: 'retrying', node: round.node, reason: round.reason });
-      await patience.pause();
-      // The failed node may no longer be the master.
-      if (round.reason !== '') await tryRefresh(this.#destination.router);
-    }
+      hasFailed = round.reason !== '';
+      if (hasFailed && signal.aborted && !isOver()) throw new Interrupted();
+      return round;
+    };
+    // The first redirections are followed at once.
+    const send = async (attempt: Attempt): Promise<Round> => {
+      const round = await sendLeft(attempt);
+      return attempt.count === 1 && !hasFailed && !isOver() ? sendLeft(attempt) : round;
+    };
+    await poll(send, {
+      ...transferRetries,
+      clock,
+      until: isOver,
+      onWait: ({ node, reason }) => node && emit({ type: 'retrying', node, reason }),
+      giveUp: ({ reason }, waitedMs) => gaveUp(waitedMs, reason),
+    });
   }
 
   async #attempt(entries: readonly Entry[], round: Round): Promise<void> {

@@ -50,7 +50,7 @@ export async function* watch(options: WatchOptions): AsyncGenerator<WatchState, 
   const pool = openPool(options, {
     connectTimeoutMs: answerMs,
     replyTimeoutMs: answerMs,
-    patienceMs: 0,
+    retryTimeoutMs: 0,
   });
   const { clock } = pool;
   const aborted = new Promise<void>((resolve) => {

@@ -4,11 +4,12 @@
  */
 
 import { ConnectionLost, ifFailed } from '../../../client/command.ts';
+import { Interrupted } from '../../../core/errors.ts';
 import { outcomeIgnored } from '../../../core/expected-errors.ts';
 import { isStream } from '../../../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
-import { Interrupted, type StepContext } from '../../../runtime/context.ts';
+import type { StepContext } from '../../../runtime/context.ts';
 import { keyLines } from '../../../transfer/keys-differ.ts';
 import { absentFrom } from '../../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../../transfer/live/scope.ts';
@@ -52,8 +53,8 @@ export class OwnCopies {
   readonly #context: StepContext;
   #comparing: { readonly slots: SlotSet; readonly comparison: Comparison; readonly judge: Judge } | undefined;
   #judging: Promise<unknown> = Promise.resolve();
-  /** The number of looks at the target before the last two checks. */
-  #looks: readonly [number, number] = [1, 1];
+  /** The number of surveys at the target before the last two checks. */
+  #surveys: readonly [number, number] = [1, 1];
   #groupUses = 0;
   #restsUntilMs = 0;
   /** Other databases are written over other connections, so the watch reports the sync's own writes too. */
@@ -102,7 +103,7 @@ export class OwnCopies {
    * have written. `isHurried`: clients wait, so leave out what only a later run needs.
    */
   async check(isHurried: boolean): Promise<void> {
-    const { looks, shards, pool } = this.#ends.target;
+    const { surveys, shards, pool } = this.#ends.target;
     for (const shard of shards) this.#context.pace?.throttle.noteOwn(pool.at(shard), ['PING', 'SUBSCRIBE']);
     const keepEvidence = isHurried || !this.allowsEdits ? undefined : await this.edited.collectEvidence();
     await this.#watch.catchUp();
@@ -110,7 +111,7 @@ export class OwnCopies {
     await this.#compareGaps();
     this.ledger.nextRound();
     keepEvidence?.(this.#watch.groupUses > 0);
-    this.#looks = [this.#looks[1], looks];
+    this.#surveys = [this.#surveys[1], surveys];
   }
 
   /** Call this, and save the ledger, before values are written. Throws like `check`. */
@@ -216,13 +217,13 @@ export class OwnCopies {
   /** The keys whose change neither the sync nor a migration explains. */
   async #reportedAmong(changed: ReadonlyMap<string, string>): Promise<Set<string>> {
     const { target } = this.#ends;
-    const shards = await target.look();
+    const shards = await target.survey();
     const open = new Set(shards.flatMap(({ migrating, importing }) => [...migrating, ...importing]));
     // Decided at once, since a redirection changes the router, but not what is known about moves.
     const reported = new Set<string>();
     for (const [key, master] of this.#usesDatabases ? [] : changed) {
       const slot = keySlot(key);
-      const isMoving = open.has(slot) || target.hasMoved(slot, this.#looks[0]);
+      const isMoving = open.has(slot) || target.hasMoved(slot, this.#surveys[0]);
       if (!isMoving && target.router.of(slot)?.id === master) reported.add(key);
     }
     return reported;

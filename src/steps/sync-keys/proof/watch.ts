@@ -32,7 +32,7 @@ export class Watch {
   readonly gaps = new SlotSet();
   /** Why a master reports nothing. */
   refusal: string | undefined;
-  /** Counts the looks at which consumer groups had been used, which servers do not report. */
+  /** Counts the surveys at which consumer groups had been used, which servers do not report. */
   groupUses = 0;
   #isClosed = false;
 
@@ -90,7 +90,7 @@ export class Watch {
     if (this.#isClosed) invalidations?.close();
     this.#masters.set(nameOf(shard), { shard, invalidations, groupCalls });
     // It may have gained slots while nobody listened.
-    const present = (await this.#target.look().finally(() => this.#addGap(shard))).find(
+    const present = (await this.#target.survey().finally(() => this.#addGap(shard))).find(
       ({ id }) => id === shard.id,
     );
     if (present !== undefined) this.#addGap(present);

@@ -1,0 +1,37 @@
+/** Repeats work that failed because a master was unavailable. */
+
+import { Interrupted, TribError } from '../../core/errors.ts';
+import { type Attempt, retry } from '../../core/poll.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import type { Context } from '../../runtime/context.ts';
+import { ReplicasBehind } from '../../runtime/guards/stops.ts';
+import { transferRetries } from '../migrate/migrate.ts';
+
+/** Shorter failures are normal while slots move. */
+const reportAfterMs = 500;
+
+export function isTemporary(error: unknown): error is TribError {
+  if (!(error instanceof TribError) || error instanceof ReplicasBehind) return false;
+  return error.code === 'connect' || error.code === 'timeout';
+}
+
+/** Throws the last error after `joinTimeoutMs`, any other error at once, and Interrupted. `node` is for the event. */
+export async function retryUnavailable<T>(
+  { clock, emit, signal, joinTimeoutMs }: Context,
+  node: Address,
+  work: (isRepeated: boolean) => Promise<T>,
+): Promise<T> {
+  if (signal.aborted) throw new Interrupted();
+  // The time counts from the first failure: the work itself may take long.
+  const tryOnce = ({ count, renew }: Attempt) => (count === 1 ? work(false).finally(renew) : work(true));
+  return retry(tryOnce, {
+    ...transferRetries,
+    clock,
+    signal,
+    timeoutMs: joinTimeoutMs,
+    isTemporary,
+    onWait: ({ message }, { elapsedMs }) => {
+      if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });
+    },
+  });
+}
