@@ -13,7 +13,7 @@ import { noFailover, setBack } from '../runtime/temporary-settings.ts';
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
 export async function surveyAfterElections(
-  surveyNow: () => Promise<Topology>,
+  resurvey: () => Promise<Topology>,
   steps: readonly Step[],
   plan: Plan,
   context: Context,
@@ -22,7 +22,7 @@ export async function surveyAfterElections(
     stepsOf(plan.steps, 'replica-failover').flatMap((step) => step.nodes.map(({ id }) => id)),
   );
   const allowElection = async (): Promise<{ topology: Topology; isOver: boolean }> => {
-    const topology = await surveyNow();
+    const topology = await resurvey();
     const failed = awaitingElection(steps, plan, topology);
     const [master] = failed;
     if (master === undefined) return { topology, isOver: true };

@@ -41,9 +41,9 @@ export class MasterTracker implements Failovers {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
     if (await this.#allStand(step)) return step;
-    const surveyNow = (): Promise<Topology> =>
+    const resurvey = (): Promise<Topology> =>
       survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
-    const topology = await surveyAfterElections(surveyNow, [step], this.#plan, context);
+    const topology = await surveyAfterElections(resurvey, [step], this.#plan, context);
     for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
     // A step keeps its kind.
     return followInPlan(step, this.#plan, topology) as S | undefined;

@@ -22,7 +22,7 @@ export async function emptyFiles(node: Peer, context: StepContext): Promise<void
       uninterruptible(context),
       () => new TribError('timeout', 'it is still saving'),
       async () => {
-        info = parseInfo(String(await client.demand(['INFO', 'persistence'], { repeatable: true })));
+        info = await client.info('persistence');
         return savingFields.find((field) => info.get(field) === '1');
       },
     );

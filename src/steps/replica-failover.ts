@@ -2,7 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
-import { Interrupted, TribError } from '../core/errors.ts';
+import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -90,11 +90,11 @@ async function untilSynchronised(node: NodeRef, context: StepContext): Promise<v
       if (master?.masterId !== undefined) return lacking;
       if (master?.slots.length === 0) return elapsedMs > followsWithinMs ? undefined : lacking;
       if (view.masterLinkUp === true) return undefined;
-      emit({ type: 'waiting', missing: 1, example: `${lacking} yet` });
+      stillWaiting(context, `${lacking} yet`);
       return lacking;
     });
   } catch (error) {
-    if (error instanceof Interrupted || !(error instanceof TribError)) throw error;
+    if (!(error instanceof TribError)) throw error;
     const message = `${error.message.replace(/\.$/, '')}. Do not stop its master until it does.`;
     emit(warning(message));
   }
@@ -108,11 +108,6 @@ async function lineOfMaster(
 ): Promise<NodeLine | undefined> {
   const seen = seenByReplica.find((line) => line.id === id);
   if (seen === undefined) return undefined;
-  try {
-    const own = ownLineOf(await fetchNodes(pool.at(peerOfLine(seen))));
-    return own?.id === id ? own : seen;
-  } catch (error) {
-    if (error instanceof TribError) return seen;
-    throw error;
-  }
+  const own = ownLineOf(await fetchNodes(pool.at(peerOfLine(seen))).catch(ifFailed([])));
+  return own?.id === id ? own : seen;
 }

@@ -163,7 +163,7 @@ export async function openRouter(pool: ClientPool, nodes: readonly Peer[]): Prom
   let seeds = nodes;
   let surveyedMs = Number.NEGATIVE_INFINITY;
   let running: Promise<void> | undefined;
-  const surveyNow = async (): Promise<void> => {
+  const resurvey = async (): Promise<void> => {
     const waitMs = surveyedMs + minSurveyPauseMs - clock.monotonicMs();
     if (waitMs > 0) await delay(clock, waitMs);
     surveyedMs = clock.monotonicMs();
@@ -175,7 +175,7 @@ export async function openRouter(pool: ClientPool, nodes: readonly Peer[]): Prom
     seeds = topology.nodes;
   };
   const router = new KeyRouter(() => {
-    running ??= surveyNow().finally(() => {
+    running ??= resurvey().finally(() => {
       running = undefined;
     });
     return running;

@@ -1,7 +1,8 @@
 /** When trib gives way to other clients, and that it still finishes. `npm run bench -- share` measures how much. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';
-import { pollFor, systemClock } from '../../src/core/clock.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { poll } from '../../src/core/poll.ts';
 import { changePace } from '../../src/operations/pace/run.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
@@ -22,11 +23,12 @@ describeOn(['bundled', 'redis-server'], (engine) => {
     endings.push(() => running.signal('SIGKILL'));
     const untilGivingWayOn = async (...ports: number[]): Promise<void> => {
       // Asking more often would be a load.
-      const found = await pollFor(systemClock, { timeoutMs: 30_000, pauseMs: 250 }, async () => {
+      const find = async () => {
         const [job] = await changePace({ seeds: [{ host: '127.0.0.1', port: source }] });
         const now = job?.keys.done ? job.givesWayOn.map(({ port }) => port) : undefined;
         return isDeepStrictEqual(now, ports) ? now : undefined;
-      });
+      };
+      const found = await poll(find, { clock: systemClock, timeoutMs: 30_000, pauseMs: 250 });
       expect(found).toEqual(ports);
     };
 

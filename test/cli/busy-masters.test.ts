@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { pollFor, systemClock } from '../../src/core/clock.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { poll } from '../../src/core/poll.ts';
 import { changePace } from '../../src/operations/pace/run.ts';
 import { fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';

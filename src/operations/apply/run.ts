@@ -68,9 +68,9 @@ async function surveyFor(plan: Plan, context: Context & ApplyOptions): Promise<T
     ...(plan.listed ?? []),
     ...nodesInPlan(plan).map(({ address }) => address),
   ];
-  const surveyNow = async (): Promise<Topology> =>
+  const resurvey = async (): Promise<Topology> =>
     withNewcomers(plan, await surveySettled(context, seeds), pool);
-  return surveyAfterElections(surveyNow, plan.steps, plan, context);
+  return surveyAfterElections(resurvey, plan.steps, plan, context);
 }
 
 /** Queries each node, since the nodes of a new cluster may not know each other yet. */

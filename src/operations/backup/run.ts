@@ -11,6 +11,7 @@ import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
+import { allOrStop } from '../../core/all-ended.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -77,7 +78,8 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     const signal = AbortSignal.any([stop.signal, interruption]);
     let isSettled = false;
     try {
-      const files = await saveShards(shards, folder, { ...context, signal }, stop);
+      const saving = shards.map((shard) => saveShard(shard, folder, { ...context, signal }));
+      const files = await allOrStop(saving, () => stop.abort());
       const after = surveySettled(context, [topology.seed, ...options.seeds], untilJoined());
       if (options.partial === true) yield* warnIfMoved(topology, after);
       else refuseMoved(topology, await after);
@@ -129,27 +131,6 @@ function lostData(losses: readonly Finding[]): TribError {
   return new TribError('unsafe', [...losses.map(({ message }) => message), savesPoorerCopy].join(' '), {
     hint: `Nothing was saved. ${remedies} To save only what the master has, add --partial.`,
   });
-}
-
-/** Saves all shards concurrently. The first failure stops the others; its error is thrown when all have ended. */
-async function saveShards(
-  shards: readonly ShardSource[],
-  folder: BackupFolder,
-  context: Context,
-  stop: AbortController,
-): Promise<BackupFile[]> {
-  let first: unknown;
-  const results = await Promise.all(
-    shards.map((shard) =>
-      saveShard(shard, folder, context).catch((error: unknown) => {
-        first ??= error;
-        stop.abort();
-        return undefined;
-      }),
-    ),
-  );
-  if (first !== undefined) throw first;
-  return results.flatMap((file) => file ?? []);
 }
 
 async function saveShard(

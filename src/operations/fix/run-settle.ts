@@ -10,8 +10,8 @@ import { poll } from '../../core/poll.ts';
 import { type Context, joinLimits, stillWaiting } from '../../runtime/context.ts';
 
 /** Throws a TribError ("timeout"). */
-export async function untilRecovered(surveyNow: () => Promise<Topology>, context: Context): Promise<void> {
-  const reason = await poll(async () => whyNotYet(await surveyNow()), {
+export async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
+  const reason = await poll(async () => whyNotYet(await resurvey()), {
     ...joinLimits(context),
     until: (why) => why === undefined,
     onWait: (why) => stillWaiting(context, why as string),

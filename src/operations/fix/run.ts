@@ -87,26 +87,24 @@ class Repair {
     let before = '';
     for (let round = 1; ; round++) {
       const diagnosis = await this.#diagnose();
-      yield { type: 'checked', topology: diagnosis.topology, findings: diagnosis.findings };
-      const plan = besideMoves(
-        planFix(diagnosis.topology, diagnosis.facts, this.#request(diagnosis)),
-        diagnosis.moving.slots,
-      );
+      const { topology, findings, facts, moving } = diagnosis;
+      yield { type: 'checked', topology, findings };
+      const plan = besideMoves(planFix(topology, facts, this.#request(diagnosis)), moving.slots);
       const steps = JSON.stringify(plan.steps);
       if (plan.steps.length === 0 || steps === before || round > maxRounds) {
         yield* this.#end(diagnosis, plan);
         return;
       }
       before = steps;
-      if (this.#approved === undefined) yield* lossNotes(diagnosis.topology);
-      else refuseEscalation(plan, this.#approved, diagnosis.topology);
-      this.#approved ??= diagnosis.topology;
+      if (this.#approved === undefined) yield* lossNotes(topology);
+      else refuseEscalation(plan, this.#approved, topology);
+      this.#approved ??= topology;
       const finished = yield* this.#carryOut(plan, diagnosis, round === 1);
       if (finished !== undefined && finished.outcome !== 'done') {
         yield { ...finished, ...this.#sums(), ok: finished.ok };
         return;
       }
-      if (isRecovering(diagnosis.topology)) await untilRecovered(() => this.#survey(), this.#context);
+      if (isRecovering(topology)) await untilRecovered(() => this.#survey(), this.#context);
     }
   }
 

@@ -23,7 +23,7 @@ import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
 import { SpotCheck } from './spot-check.ts';
 import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
 
-/** Limits of what was sent, but is not confirmed by a check at the master and one of its replicas. */
+/** Limits of what was sent, but is not confirmed by a check of the master and one of its replicas. */
 const maxPendingKeys = 2000;
 const maxPendingBytes = 16_000_000;
 /** The limit near maxmemory, where each key may evict another. */

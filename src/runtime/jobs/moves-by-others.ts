@@ -12,21 +12,21 @@ import { hasSilentJob } from './running-jobs.ts';
 
 export interface ExternalMigrations {
   readonly slots: SlotSet;
-  /** Which process moves the slots that surveyNow broken, a sentence each. */
+  /** Which process moves the slots that look broken, a sentence each. */
   readonly reasons: readonly string[];
 }
 
 export const noMoves: ExternalMigrations = { slots: new SlotSet(), reasons: [] };
 
 /**
- * `surveyNow` surveys the cluster. Returns the last survey: a move may have ended during the search, which leaves its
+ * Returns the last survey: a move may have ended during the search, which leaves its
  * slots in order.
  */
 export async function findExternalMigrations(
   context: JobContext,
-  surveyNow: () => Promise<Topology>,
+  resurvey: () => Promise<Topology>,
 ): Promise<{ readonly topology: Topology; readonly moving: ExternalMigrations }> {
-  const first = await surveyNow();
+  const first = await resurvey();
   const jobs = await otherSlotJobs(context, first);
   const ofJobs = jobs.map(({ job, slots }) => ({
     slots: SlotSet.fromRanges(slots),
@@ -37,7 +37,7 @@ export async function findExternalMigrations(
   const movers = isExplained ? [] : await findMovers(context, first, known);
   const masters = answeringMasters(first);
   const isSilent = !isExplained && (await hasSilentJob(context.pool, masters, context.clock));
-  const topology = isExplained ? first : await surveyNow();
+  const topology = isExplained ? first : await resurvey();
   const groups = [
     ...ofJobs,
     ...ofServers(topology),

@@ -1,7 +1,7 @@
 /** Measures the demand of other clients on one master, and holds trib's batches for it back (controller.ts). */
+import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay, within } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
 import {
   type Control,
@@ -139,10 +139,7 @@ export class WatchedMaster {
   #takeSample(): Promise<void> {
     this.#sampling ??= this.client
       .pipeline([['INFO', 'commandstats']])
-      .catch((error: unknown) => {
-        if (error instanceof TribError) return [];
-        throw error;
-      })
+      .catch(ifFailed([]))
       .then(([reply]) => {
         this.#sampling = undefined;
         this.#nextSampleMs = this.#nowMs + sampleEveryMs;

@@ -5,6 +5,7 @@
  * loses a slot first drops its claim and imports the slot, which makes it ignore claims; and a master only takes
  * slots that no other claims. Source: Redis 7.0 cluster.c clusterUpdateSlotsConfigWith, clusterCommand.
  */
+
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { TribError } from '../../core/errors.ts';

@@ -96,14 +96,9 @@ async function untilKnownAsReplica(replica: NodeRef, view: NodeView, context: St
         line.flags.includes('master') && line.linkState === 'connected' && !isFailing(line) && line.ip !== '',
     )
     .map(({ id, ip, port, busPort }): NodeRef => ({ id, address: { host: ip, port }, busPort }));
-  try {
-    await waitAgreement(
-      { kind: 'wait-agreement', nodes: [replica, ...voters], roles: true },
-      { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, knownWithinMs) },
-    );
-  } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-  }
+  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, knownWithinMs) };
+  const step = { kind: 'wait-agreement', nodes: [replica, ...voters], roles: true } as const;
+  await waitAgreement(step, limited).catch(ifFailed(undefined));
 }
 
 /** By default a master sends its replicas a PING every 10 s, which counts as a write. */

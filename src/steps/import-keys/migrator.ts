@@ -7,7 +7,6 @@
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
-import { escapeBytes } from '../../core/escape.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -22,6 +21,7 @@ import type { StepContext } from '../../runtime/context.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
 import {
@@ -389,7 +389,7 @@ export class Migrator {
 
 /** Name of a key for messages, with its database unless that is 0. */
 export function keyName({ key, database }: Pick<LeftKey, 'key' | 'database'>): string {
-  return database === 0 ? escapeBytes(key) : `${escapeBytes(key)} (database ${database})`;
+  return nameOfKey({ db: database, key: key.latin1Slice() });
 }
 
 function isTemporary(error: unknown): error is TemporaryError | ConnectionLost {

@@ -5,6 +5,7 @@
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
+import { allOrStop } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -83,9 +84,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
         await listKeys(sources.at(source, 'scan'), database, { router, queue }, context);
       queue.end();
     };
-    await allOrFirstError([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () =>
-      queue.abandon(),
-    );
+    await allOrStop([listAll(), ...Array.from({ length: migratesAtOnce }, send)], () => queue.abandon());
     await untilReplicated(context);
     settle(migrator.result, context);
     if (context.signal.aborted) throw new Interrupted();
@@ -120,20 +119,6 @@ async function listKeys(
     queue.added();
     await queue.room();
   } while (cursor !== '0' && !queue.hasEnded && !signal.aborted);
-}
-
-/** Waits for all tasks. The first error makes the others stop, and is thrown when they have ended. */
-async function allOrFirstError(tasks: readonly Promise<void>[], stop: () => void): Promise<void> {
-  const failures: unknown[] = [];
-  await Promise.all(
-    tasks.map((task) =>
-      task.catch((error: unknown) => {
-        failures.push(error);
-        stop();
-      }),
-    ),
-  );
-  if (failures.length > 0) throw failures[0];
 }
 
 function settle({ written, already, left }: KeysMigrated, context: StepContext): void {

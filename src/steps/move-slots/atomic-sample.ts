@@ -1,6 +1,6 @@
 /**
  * Takes the spot check of an atomic migration. trib does not see its keys pass, so it draws a sample on the source, drops
- * from it what clients delete until the slots change their owner, and then checks for the rest on the target.
+ * from it what clients delete until the slots change their owner, and then looks for the rest on the target.
  */
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';

@@ -13,7 +13,7 @@ import type { MoveSlots, Shard } from '../../plan/plan.ts';
 import { poll } from '../../core/poll.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { Conflict } from '../../runtime/conflict.ts';
 import { joinLimits, type StepContext } from '../../runtime/context.ts';
@@ -131,13 +131,11 @@ async function surveyEnds(
   formers: ReadonlySet<string>,
   { pool }: StepContext,
 ) {
-  const infoOf = async (end: NodeClient): Promise<InfoFields> =>
-    parseInfo(String(await end.demand(['INFO', 'server'], { repeatable: true })));
   const [ofSource, ofTarget, sourceInfo, targetInfo] = await Promise.all([
     fetchNodes(source),
     fetchNodes(target),
-    infoOf(source),
-    infoOf(target),
+    source.info('server'),
+    target.info('server'),
   ]);
   const others = otherMasters(step, formers, ofSource).map((node) => pool.at(node));
   const found = { views: { source: ofSource, target: ofTarget }, infos: { sourceInfo, targetInfo }, others };

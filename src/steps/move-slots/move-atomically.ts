@@ -17,13 +17,13 @@ import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import type { StepContext } from '../../runtime/context.ts';
 import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
-import { countKeys } from '../../survey/slot-keys.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { AtomicMover } from './atomic-mover.ts';
 import { withSpotCheck } from './atomic-sample.ts';
 import { overlaps } from './atomic-tasks.ts';
 import type { Ends, Stages } from './ends.ts';
+import { countSlots } from './move-stages.ts';
 
 /**
  * Data per migration. During a migration the source buffers new writes up to its client-output-buffer-limit, and a
@@ -63,7 +63,7 @@ export async function moveAtomically(
 ): Promise<'done' | MoveSlots> {
   const { source, target } = ends;
   const throttle = context.pace?.throttle;
-  const [keys] = await Promise.all([keysOf(ends, slots, context), throttle?.measure([source, target])]);
+  const [keys] = await Promise.all([countSlots(ends, slots, context), throttle?.measure([source, target])]);
   const mover = new AtomicMover(dialect, ends, context, sum(keys.values()));
   const left = new SlotSet(slots);
   const finish = async (migration: SlotMigration): Promise<void> => {
@@ -123,25 +123,6 @@ export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepCon
   const message = `${error.message} Using MIGRATE instead. ${code === 'unsafe' ? '' : advice}`.trim();
   emit(note(message));
   return { ...context, atomic: undefined };
-}
-
-/** Number of keys by slot. */
-async function keysOf(
-  { source, target }: Ends,
-  slots: readonly number[],
-  context: StepContext,
-): Promise<ReadonlyMap<number, number>> {
-  const counts = await countKeys(source, slots);
-  const fullSlots = counts.filter((count) => count > 0).length;
-  context.emit({
-    type: 'slots-counted',
-    source: source.address,
-    target: target.address,
-    emptySlots: slots.length - fullSlots,
-    fullSlots,
-    keys: sum(counts),
-  });
-  return new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
 }
 
 async function askSizes(source: NodeClient): Promise<{ dataBytes: number; bytesOfKey: number }> {

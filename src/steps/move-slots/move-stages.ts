@@ -59,7 +59,10 @@ export async function moveStages(
   const late = await closer.closeTaken(stages.toClose, 'setslot');
   for (const slot of stages.toClose) if (!late.includes(slot)) moved(slot, 0);
 
-  const counted = await countAll(ends, stages.toMove, context);
+  const counted = Array.from(await countSlots(ends, stages.toMove, context), ([slot, keys]) => ({
+    slot,
+    keys,
+  }));
   await refuseUnacceptable(
     ends,
     counted.filter(({ keys }) => keys > 0).map(({ slot }) => slot),
@@ -120,19 +123,23 @@ async function refuseBigKeys(ends: Ends, slots: readonly CountedSlot[], context:
   if (found.length > 0) throw keysRefused(ends, found);
 }
 
-async function countAll(ends: Ends, slots: readonly number[], context: StepContext): Promise<CountedSlot[]> {
-  const counts = await countKeys(ends.source, slots);
-  const counted = slots.map((slot, index) => ({ slot, keys: counts[index] ?? 0 }));
-  const full = counted.filter(({ keys }) => keys > 0);
-  context.emit({
+/** Number of keys by slot. */
+export async function countSlots(
+  { source, target }: Ends,
+  slots: readonly number[],
+  { emit }: StepContext,
+): Promise<ReadonlyMap<number, number>> {
+  const counts = await countKeys(source, slots);
+  const fullSlots = counts.filter((count) => count > 0).length;
+  emit({
     type: 'slots-counted',
-    source: ends.source.address,
-    target: ends.target.address,
-    emptySlots: counted.length - full.length,
-    fullSlots: full.length,
-    keys: full.reduce((sum, { keys }) => sum + keys, 0),
+    source: source.address,
+    target: target.address,
+    emptySlots: slots.length - fullSlots,
+    fullSlots,
+    keys: counts.reduce((sum, count) => sum + count, 0),
   });
-  return counted;
+  return new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
 }
 
 /** Returns slots that received keys before they were open. They are open now and must be drained. */

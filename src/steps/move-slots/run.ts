@@ -46,9 +46,8 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
       if (typeof outcome === 'object') return outcome;
       await reportMoved(step, unreported, context);
       return step.formerIds !== undefined || returns > 0 ? 'done' : outcome;
-    } catch (error) {
-      if (!(error instanceof TribError)) throw error;
-      await refuseFinal(error, step, context);
+    } catch (thrown) {
+      const error = await unlessFinal(thrown, step, context);
       const next = await context.failovers.followFailure(step, context);
       if (next === undefined) return 'done';
       if (next !== step) step = next;
@@ -58,10 +57,11 @@ export async function moveSlots(given: MoveSlots, context: StepContext): Promise
   }
 }
 
-/** Throws the errors that no failover explains. */
-async function refuseFinal(error: TribError, step: MoveSlots, context: StepContext): Promise<void> {
-  if (error instanceof KeysDiffer || error instanceof KeysStay) throw error;
+/** Throws the errors that no failover explains, and returns the others. */
+async function unlessFinal(error: unknown, step: MoveSlots, context: StepContext): Promise<TribError> {
+  if (!(error instanceof TribError) || error instanceof KeysDiffer || error instanceof KeysStay) throw error;
   if (error instanceof KeysDropped) throw await stopMove(step, error, context);
+  return error;
 }
 
 /** Without a failover, a move continues only if an end has disconnected and is back. */

@@ -12,7 +12,14 @@
  * target may take slots.
  */
 
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import {
+  type Command,
+  ConnectionLost,
+  ifFailed,
+  type Reply,
+  ReplyError,
+  refusal,
+} from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import { within } from '../../core/clock.ts';
@@ -125,11 +132,8 @@ export async function learnsOwner(
   configEpoch = 0,
 ): Promise<boolean> {
   const knowsOwner = async (): Promise<boolean | 'no answer'> => {
-    const lines = await fetchNodes(node).catch((error: unknown) => {
-      // The node is unreachable, or loading data as a new replica.
-      if (error instanceof TribError) return undefined;
-      throw error;
-    });
+    // The node may be unreachable, or loading data as a new replica.
+    const lines = await fetchNodes(node).catch(ifFailed(undefined));
     if (lines === undefined) return 'no answer';
     const owner = lines.find(({ id }) => id === step.target.id);
     const known = SlotSet.fromRanges(owner?.slots ?? []);

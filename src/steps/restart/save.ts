@@ -11,8 +11,7 @@ import type { Observer } from './observer.ts';
 export async function save(observer: Observer): Promise<void> {
   const { context, name, node, timeoutMs } = observer;
   const client = context.pool.at(node);
-  const askPersistence = async () =>
-    parseInfo(String(await client.demand(['INFO', 'persistence'], { repeatable: true })));
+  const askPersistence = () => client.info('persistence');
   const untilIdle = () =>
     poll(askPersistence, {
       ...joinLimits(context),

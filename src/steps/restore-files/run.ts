@@ -3,6 +3,7 @@
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
 
+import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
@@ -112,9 +113,7 @@ class Restoring {
   async run(): Promise<KeyWriter['result'] & { readonly expired: number; readonly strayKeys: number }> {
     const readers = Array.from({ length: filesAtOnce }, () => this.#readFiles());
     // Wait for all readers before throwing, so that nothing continues after an error.
-    const results = await Promise.allSettled(readers);
-    const finished = await Promise.allSettled([this.#writer.finish()]);
-    for (const result of [...results, ...finished]) if (result.status === 'rejected') throw result.reason;
+    await allEnded([...readers, Promise.allSettled(readers).then(() => this.#writer.finish())]);
     this.#reportProgress();
     return { ...this.#writer.result, expired: this.#expired, strayKeys: this.#strayKeys };
   }

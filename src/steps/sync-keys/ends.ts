@@ -59,11 +59,11 @@ export async function openDataSet(
   const data = await DataSet.open(pool, seeds, masterName, fromDb);
   try {
     // Waiting cures a failover, but not a missing route.
-    const surveyNow = (): Promise<unknown> =>
+    const resurvey = (): Promise<unknown> =>
       data
         .survey()
         .catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
-    const result = await retryUnavailable(context, seeds[0] as Address, surveyNow);
+    const result = await retryUnavailable(context, seeds[0] as Address, resurvey);
     if (result instanceof OnlyBalancer) throw result;
     return data;
   } catch (error) {

@@ -122,15 +122,15 @@ async function compare({ request, ends, checkpoint, admission, onKeys }: Inspect
     onKeys?.(compared);
   };
   const comparison = new Comparison(ends);
-  const surveyNow = (): Promise<unknown> => Promise.all([ends.source.survey(), target.survey()]);
+  const resurvey = (): Promise<unknown> => Promise.all([ends.source.survey(), target.survey()]);
   const advance = async (isRepeated: boolean): Promise<boolean> => {
-    if (isRepeated) await surveyNow();
+    if (isRepeated) await resurvey();
     return comparison.advance(use);
   };
-  await retryUnavailable(context, node, () => surveyNow().then(count));
+  await retryUnavailable(context, node, () => resurvey().then(count));
   while (await retryUnavailable(context, node, advance));
   await retryUnavailable(context, node, async () => {
-    await surveyNow();
+    await resurvey();
     await count();
     await judge.finish();
   });

@@ -107,7 +107,14 @@ export class KeySender {
       clock,
       until: isOver,
       onWait: ({ node, reason }) => node && emit({ type: 'retrying', node, reason }),
-      giveUp: ({ reason }, waitedMs) => gaveUp(waitedMs, reason),
+      giveUp: ({ reason }, waitedMs) =>
+        new TribError(
+          'timeout',
+          `Keys could not be written for ${Math.round(waitedMs / 1000)} s: ${reason}`,
+          {
+            hint: 'The keys that were written stay in the cluster. Continue when trib check reports no errors.',
+          },
+        ),
     });
   }
 
@@ -302,11 +309,4 @@ class Round {
       return undefined;
     }
   }
-}
-
-function gaveUp(waitedMs: number, reason: string): TribError {
-  const waited = Math.round(waitedMs / 1000);
-  return new TribError('timeout', `Keys could not be written for ${waited} s: ${reason}`, {
-    hint: 'The keys that were written stay in the cluster. Continue when trib check reports no errors.',
-  });
 }

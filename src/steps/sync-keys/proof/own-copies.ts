@@ -53,7 +53,7 @@ export class OwnCopies {
   readonly #context: StepContext;
   #comparing: { readonly slots: SlotSet; readonly comparison: Comparison; readonly judge: Judge } | undefined;
   #judging: Promise<unknown> = Promise.resolve();
-  /** The number of surveys at the target before the last two checks. */
+  /** The number of surveys of the target before the last two checks. */
   #surveys: readonly [number, number] = [1, 1];
   #groupUses = 0;
   #restsUntilMs = 0;
