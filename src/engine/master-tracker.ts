@@ -41,8 +41,7 @@ export class MasterTracker implements Failovers {
     // A cluster in creation has no failovers.
     if (this.#plan.operation === 'create') return step;
     if (await this.#allStand(step)) return step;
-    const resurvey = (): Promise<Topology> =>
-      survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
+    const resurvey = (): Promise<Topology> => survey(this.#pool, this.#seeds, { timeoutMs: answerTimeoutMs });
     const topology = await surveyAfterElections(resurvey, [step], this.#plan, context);
     for (const succession of successionsIn([step], this.#plan, topology)) this.#report(succession, context);
     // A step keeps its kind.

@@ -7,7 +7,7 @@ import { ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
 import { type StepContext, uninterruptible, waitFor } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 

@@ -40,7 +40,8 @@ export async function reconnect(
     throw context.signal.aborted
       ? new Interrupted()
       : new TribError('timeout', `Some nodes do not answer: ${views}.`);
-  const mayBeBanned = forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
+  const mayBeBanned =
+    forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));
   const prolonged = mayBeBanned ? { ...context, joinTimeoutMs: context.joinTimeoutMs + banMs } : context;
   const outcomes = [

@@ -10,7 +10,7 @@ import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
+import { type StepContext, stillWaiting, waitFor } from '../runtime/context.ts';
 import { warning } from '../runtime/events.ts';
 import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';

@@ -3,7 +3,7 @@
  * save who is the master, so a restarted server keeps its role.
  */
 
-import { type Clock, delay } from '../../core/clock.ts';
+import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';

@@ -3,7 +3,6 @@
 import { ReplyError } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
 import { joinLimits } from '../../runtime/context.ts';
 import type { Observer } from './observer.ts';
 

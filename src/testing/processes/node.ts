@@ -2,8 +2,9 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import type { NodeView } from '../../cluster/topology.ts';
-import { delay, systemClock } from '../../core/clock.ts';
+import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
 import { signalAll } from '../../local/process.ts';
 import type { RunningNode } from '../../local/start.ts';
 import { failover } from '../../operations/failover/run.ts';
@@ -103,7 +104,7 @@ export class ProcessNode extends TestNode {
     this.#isPaused = false;
     const node = this.#process;
     signalAll([node], 'SIGKILL');
-    while (node.ended() === undefined) await delay(systemClock, 5);
+    await poll(() => node.ended() !== undefined, { clock: systemClock, pauseMs: 5 });
   }
 
   async restart(options?: RestartOptions): Promise<void> {

@@ -57,7 +57,10 @@ export class GroupWatcher {
   }
 
   async #check(): Promise<void> {
-    for await (const event of checkGroup({ pool: this.#pool, clock: this.#pool.clock, emit() {} }, this.#seeds)) {
+    for await (const event of checkGroup(
+      { pool: this.#pool, clock: this.#pool.clock, emit() {} },
+      this.#seeds,
+    )) {
       if (event.type !== 'group-checked') continue;
       this.#findings = event.findings;
       this.#group = event.group;

@@ -1,6 +1,6 @@
 /** Queries the nodes of a watch in each round, and keeps their last replies. A slow node does not delay a round. */
 import type { ClientPool } from '../../../client/pool.ts';
-import { delay } from '../../../core/clock.ts';
+import { within } from '../../../core/clock.ts';
 import { type Asked, askNode } from './ask-node.ts';
 import { type DataSize, isPulse, type NoPulse, type Pulse, type Sample } from './sample.ts';
 
@@ -62,7 +62,7 @@ export class Pulses {
 
   /** Waits for queries as long as a round may. */
   async briefly(queries: readonly Promise<void>[]): Promise<void> {
-    await Promise.race([Promise.all(queries), delay(this.#pool.clock, longestRoundMs)]);
+    await within(this.#pool.clock, longestRoundMs, Promise.all(queries));
   }
 
   async #ask(id: string, node: Asked, withSize: boolean): Promise<void> {
