@@ -33,7 +33,7 @@ export function buildPrograms(outdir, external) {
     external,
     minify: true,
     entryPoints: {
-      trib: 'src/program.ts',
+      trib: 'src/main.ts',
       node: 'src/node/main.ts',
       'debugger-thread': 'src/node/scripting/debugger/thread.ts',
       'test-guard': 'src/testing/processes/guard.ts',

@@ -1,10 +1,12 @@
 /** Lets callers of the library write seeds as on the command line. */
 
 import { tlsSettings } from './client/tls.ts';
+import type { TribEvent } from './context/events.ts';
+import type { SeededOptions } from './context/options.ts';
 import { addNode as runAddNode } from './operations/add-node/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
 import { call as runCall } from './operations/call/run.ts';
-import { check as runCheck, look as runLook } from './operations/check/run.ts';
+import { check as runCheck, surveyCluster as runSurveyCluster } from './operations/check/run.ts';
 import { delNode as runDelNode } from './operations/del-node/run.ts';
 import { drain as runDrain } from './operations/drain/run.ts';
 import { exportLayout as runExportLayout } from './operations/export/run.ts';
@@ -22,8 +24,6 @@ import { sync as runSync } from './operations/sync/run.ts';
 import { verify as runVerify } from './operations/verify/run.ts';
 import { wait as runWait } from './operations/wait/run.ts';
 import { type Address, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
-import type { TribEvent } from './runtime/events.ts';
-import type { SeededOptions } from './runtime/options.ts';
 
 type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
 
@@ -61,7 +61,7 @@ export const addNode = withSeeds(runAddNode);
 export const backup = withSeeds(runBackup);
 export const call = withSeeds(runCall);
 export const check = withSeeds(runCheck);
-export const look = withSeeds(runLook);
+export const surveyCluster = withSeeds(runSurveyCluster);
 export const delNode = withSeeds(runDelNode);
 export const drain = withSeeds(runDrain);
 export const exportLayout = withSeeds(runExportLayout);

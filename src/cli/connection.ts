@@ -1,8 +1,8 @@
 /** Turns flags, addresses and the environment into the settings with which a command connects to nodes. */
 import { boolean, string } from '@oclif/core/flags';
+import type { OperationOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
 import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
-import type { OperationOptions } from '../runtime/options.ts';
 import { passwordOf } from './environment.ts';
 import { type FlagsOf, seconds } from './flags.ts';
 import { proxyOf, proxyWords } from './proxy-flags.ts';

@@ -4,8 +4,8 @@
  * process at once.
  */
 
+import type { TribEvent } from '../context/events.ts';
 import { exitCodes } from '../core/errors.ts';
-import type { TribEvent } from '../runtime/events.ts';
 import type { StopTexts } from './views/output.ts';
 
 /** 129 is the usual exit code for SIGHUP, which arrives when the terminal is closed. */

@@ -3,14 +3,14 @@
  * maximum pause. The terminal is in raw mode meanwhile, so Ctrl-C and similar keys are turned into signals here.
  */
 
+import type { TribEvent } from '../context/events.ts';
+import { notesForServers, pacedSteps } from '../context/jobs/job.ts';
+import type { PaceChange } from '../context/jobs/messages.ts';
+import { RateMeter } from '../context/jobs/rate-meter.ts';
+import type { Pace, PaceLimits } from '../context/throttle/pace.ts';
 import { systemClock, type Timer } from '../core/clock.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { isInForeground } from '../core/platform.ts';
-import type { TribEvent } from '../runtime/events.ts';
-import { notesForServers, pacedSteps } from '../runtime/jobs/job.ts';
-import type { PaceChange } from '../runtime/jobs/messages.ts';
-import { RateMeter } from '../runtime/jobs/rate-meter.ts';
-import type { Pace, PaceLimits } from '../runtime/pace.ts';
 
 /** Signals that the terminal driver does not send in raw mode. */
 const signals: Readonly<Record<string, NodeJS.Signals>> = {

@@ -1,13 +1,13 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
 import type { Topology } from '../cluster/topology.ts';
+import type { Finished, TribEvent } from '../context/events.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { Conflict } from '../runtime/conflict.ts';
-import type { Finished, TribEvent } from '../runtime/events.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { commandToContinue, slotsLeft, stepsLeft } from './continuation.ts';
 import { SOURCE_PASSWORD } from './environment.ts';

@@ -4,14 +4,14 @@
  */
 
 import type { Topology } from '../cluster/topology.ts';
+import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
+import type { OperationOptions } from '../context/options.ts';
+import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
+import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type Finished, note, type TribEvent, unchanged, warning } from '../runtime/events.ts';
-import type { OperationOptions } from '../runtime/options.ts';
-import { Pace } from '../runtime/pace.ts';
-import type { WaitForNodesOptions } from '../runtime/wait-for-nodes.ts';
 import { Asker } from './ask.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
@@ -132,7 +132,8 @@ export class Runner {
   #toShow(event: TribEvent): TribEvent[] {
     if (event.type === 'interrupted') {
       this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];
-      return [{ ...event, goOn: this.#record.commandsToContinue(event.left) }];
+      const continueWith = this.#record.commandsToContinue(event.left);
+      return [{ ...event, continueWith, goOn: continueWith }];
     }
     if (event.type === 'finished' && this.#session.isTerminal)
       return [{ ...event, tookMs: Math.max(0, event.tookMs - this.#answerMs) }];

@@ -43,8 +43,8 @@ export interface ClientOptions extends DialOptions {
   readonly sourceProxy?: SocksProxy | undefined;
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
-  /** How long a repeatable request is retried after the connection breaks. */
-  readonly retryTimeoutMs: number;
+  /** How long a repeatable request is retried after the connection breaks; 10 s by default. */
+  readonly retryTimeoutMs?: number;
   /** @deprecated Use `retryTimeoutMs`. */
   readonly patienceMs?: number;
 }
@@ -54,7 +54,6 @@ export const defaultClientOptions: ClientOptions = {
   tls: undefined,
   connectTimeoutMs: 5000,
   replyTimeoutMs: 15_000,
-  retryTimeoutMs: 10_000,
 };
 
 export interface RequestOptions {
@@ -180,13 +179,13 @@ export class NodeClient {
   }
 
   /** Sends one command that must succeed. Throws a TribError for the operator, also for an error reply. */
-  async demand(command: Command, options: RequestOptions = {}): Promise<Exclude<Reply, ReplyError>> {
-    const [reply = null] = await this.demandAll([command], options);
+  async callOrFail(command: Command, options: RequestOptions = {}): Promise<Exclude<Reply, ReplyError>> {
+    const [reply = null] = await this.callAllOrFail([command], options);
     return reply;
   }
 
-  /** Sends commands that must all succeed in one write. Throws like `demand`, for the first error reply. */
-  async demandAll(
+  /** Sends commands that must all succeed in one write. Throws like `callOrFail`, for the first error reply. */
+  async callAllOrFail(
     commands: readonly Command[],
     options: RequestOptions = {},
   ): Promise<Exclude<Reply, ReplyError>[]> {
@@ -197,9 +196,9 @@ export class NodeClient {
     });
   }
 
-  /** Queries one section of INFO. Throws like `demand`. */
+  /** Queries one section of INFO. Throws like `callOrFail`. */
   async info(section: string): Promise<InfoFields> {
-    return parseInfo(String(await this.demand(['INFO', section], { repeatable: true })));
+    return parseInfo(String(await this.callOrFail(['INFO', section], { repeatable: true })));
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
@@ -270,7 +269,7 @@ export class NodeClient {
 
   /** If a port accepts connections but has never replied, it is probably a TLS port, so retry only briefly. */
   get #retryTimeoutMs(): number {
-    const { retryTimeoutMs } = this.#options;
+    const { retryTimeoutMs = 10_000 } = this.#options;
     return this.#link.hasReplied ? retryTimeoutMs : Math.min(retryTimeoutMs, unprovenRetryMs);
   }
 
@@ -332,7 +331,7 @@ export class NodeClient {
     const connection = await Connection.open(address, this.#clock, this.#options);
     try {
       if (credentials !== undefined) await this.#authenticate(connection, credentials, timeoutMs);
-      await this.#proof?.demand(connection, timeoutMs);
+      await this.#proof?.require(connection, timeoutMs);
       return connection;
     } catch (error) {
       connection.close();

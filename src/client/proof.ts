@@ -52,7 +52,7 @@ export class Proof {
    * Throws an OtherServer. If the server refuses to tell who it is, as while a script runs, the cause of the error is
    * its reply.
    */
-  async demand(connection: Connection, timeoutMs: number): Promise<void> {
+  async require(connection: Connection, timeoutMs: number): Promise<void> {
     const { id, streams } = this.#peer;
     const { address } = connection;
     const questions = [['INFO', 'server'], ...(streams === undefined ? [] : [['INFO', 'replication']])];

@@ -10,6 +10,10 @@ import { ifFailed, type Reply } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import type { Topology } from '../cluster/topology.ts';
+import type { Context } from '../context/context.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
+import { jobsChannel } from '../context/jobs/messages.ts';
+import { jobsRunning, otherSlotJobs } from '../context/jobs/refuse-beside-jobs.ts';
 import type { Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
@@ -19,10 +23,6 @@ import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { parseClients } from '../protocol/text/client-list.ts';
-import { Conflict } from '../runtime/conflict.ts';
-import type { Context } from '../runtime/context.ts';
-import { jobsChannel } from '../runtime/jobs/messages.ts';
-import { jobsRunning, otherSlotJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
 
 /** Servers close idle connections after their `timeout`, which is at least a second. */
 const renewEveryMs = 500;

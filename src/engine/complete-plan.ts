@@ -1,10 +1,10 @@
 /** Adds what planners leave to the engine: accepted risks, protective steps, and records for resuming the plan. */
 
 import type { Topology } from '../cluster/topology.ts';
+import type { Context } from '../context/context.ts';
 import { newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
 import type { Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
-import type { Context } from '../runtime/context.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { withLibraries } from './preflight/applications.ts';
 import type { Facts } from './preflight/facts.ts';

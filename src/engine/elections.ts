@@ -4,12 +4,12 @@
  */
 
 import { nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
+import { type Context, joinLimits, stillWaiting } from '../context/context.ts';
 import { poll } from '../core/poll.ts';
 import { awaitingElection } from '../plan/follow-failovers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
-import { type Context, joinLimits, stillWaiting } from '../runtime/context.ts';
-import { noFailover, setBack } from '../runtime/temporary-settings.ts';
+import { noFailover, setBack } from '../steps/temporary-settings.ts';
 
 /** Surveys the cluster until no election is expected for the masters in `steps`, or until the timeout. */
 export async function surveyAfterElections(

@@ -3,14 +3,13 @@
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
 
+import { Channel } from '../context/channel.ts';
+import type { StepContext } from '../context/context.ts';
+import type { TribEvent } from '../context/events.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { inPieces, type Piece } from '../plan/hold-followers.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { kindOf, type StepOf } from '../plan/steps/kinds.ts';
-import { Channel } from '../runtime/channel.ts';
-import type { StepContext } from '../runtime/context.ts';
-import type { TribEvent } from '../runtime/events.ts';
-import { TemporarySettings } from '../runtime/temporary-settings.ts';
 import { activateMasters } from '../steps/activate-masters.ts';
 import { adopt } from '../steps/adopt.ts';
 import { assignSlots } from '../steps/assign-slots.ts';
@@ -41,6 +40,7 @@ import { rollBack } from '../steps/roll-back.ts';
 import { sentinelFailover } from '../steps/sentinel-failover/run.ts';
 import { setConfigEpoch } from '../steps/set-config-epoch.ts';
 import { setNodeTimeout } from '../steps/set-node-timeout.ts';
+import { TemporarySettings } from '../steps/temporary-settings.ts';
 import { waitReplicaSync } from '../steps/wait-replica-sync.ts';
 import { waitAgreement } from '../steps/waits/wait-agreement.ts';
 import { waitServing } from '../steps/waits/wait-serving.ts';

@@ -5,11 +5,11 @@ import type { ClientPool } from '../client/pool.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
+import { type Context, stillWaiting } from '../context/context.ts';
+import { note, warning } from '../context/events.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
-import { type Context, stillWaiting } from '../runtime/context.ts';
-import { note, warning } from '../runtime/events.ts';
 import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */

@@ -3,10 +3,10 @@
  * a new version or configuration by then.
  */
 import type { Topology } from '../cluster/topology.ts';
+import type { OperationOptions } from '../context/options.ts';
+import type { Restarts } from '../context/restarts.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { OperationOptions } from '../runtime/options.ts';
-import type { Restarts } from '../runtime/restarts.ts';
 import type { Inspector } from './preflight/inspector.ts';
 import { judge, refuseObjections } from './preflight/rules.ts';
 

@@ -1,17 +1,19 @@
 /**
  * The path of every plan, whichever command has surveyed the cluster and made it:
  *
- *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> verify -> report
+ *     preflight -> approve -> claim -> survey and preflight again -> execute under guards -> account -> report
  */
 
 import type { Topology } from '../cluster/topology.ts';
+import type { Context } from '../context/context.ts';
+import type { Finished, TribEvent } from '../context/events.ts';
+import { warning } from '../context/events.ts';
+import { Guards } from '../context/guards/guards.ts';
+import { refuseBesideJobs } from '../context/jobs/refuse-beside-jobs.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
-import type { Context } from '../runtime/context.ts';
-import type { Finished, TribEvent } from '../runtime/events.ts';
-import { warning } from '../runtime/events.ts';
-import { Guards } from '../runtime/guards/guards.ts';
-import { refuseBesideJobs } from '../runtime/jobs/refuse-beside-jobs.ts';
+import { accountForKeys, withLosses } from './account/account.ts';
+import { sampleStayingKeys } from './account/staying-keys.ts';
 import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
@@ -24,8 +26,6 @@ import { preflight } from './preflight/rules.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
-import { sampleStayingKeys } from './verify/staying-keys.ts';
-import { verify, withLosses } from './verify/verify.ts';
 
 interface RunContext extends Context {
   /** The operator wants slots repaired although another process moves them. */
@@ -92,7 +92,7 @@ export async function* runPlan(
 
     const failure = withLosses(
       tally.failure,
-      yield* verify(present, { tally, guards, staying }, context.pool),
+      yield* accountForKeys(present, { tally, guards, staying }, context.pool),
     );
     if (failure !== undefined) throw failure;
     if (tally.isComplete)

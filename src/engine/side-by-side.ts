@@ -7,8 +7,8 @@
  * one at a time.
  */
 
+import type { StepContext, Turn } from '../context/context.ts';
 import type { Engine, Step } from '../plan/plan.ts';
-import type { StepContext, Turn } from '../runtime/context.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 
 /** Limit of concurrent steps; more streams would only wait for each other. */

@@ -11,13 +11,13 @@ import {
   type Silence,
   type Topology,
 } from '../cluster/topology.ts';
+import type { TribEvent } from '../context/events.ts';
+import { note } from '../context/events.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
-import { Conflict } from '../runtime/conflict.ts';
-import type { TribEvent } from '../runtime/events.ts';
-import { note } from '../runtime/events.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
 import { silenceOf, withKeysBySlot } from '../survey/outage.ts';
 

@@ -7,17 +7,17 @@
 
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
+import type { Context } from '../context/context.ts';
+import type { TribEvent } from '../context/events.ts';
+import { note } from '../context/events.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import { compareTexts } from '../core/compare-texts.ts';
 import { Interrupted } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { PlanOperation } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
-import { Conflict } from '../runtime/conflict.ts';
-import type { Context } from '../runtime/context.ts';
-import type { TribEvent } from '../runtime/events.ts';
-import { note } from '../runtime/events.ts';
-import { isOccupied } from '../runtime/wait-for-nodes.ts';
+import { isOccupied } from './wait-for-nodes.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
 const witnessCount = 3;

@@ -1,9 +1,9 @@
 /** Sums up the events of a running plan. */
 
+import type { Finished, TribEvent } from '../context/events.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Plan } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import type { Finished, TribEvent } from '../runtime/events.ts';
 
 export class Tally {
   readonly #operation: Plan['operation'];

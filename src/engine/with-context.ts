@@ -1,15 +1,15 @@
 /** Runs an operation with its own context, and ends it properly however its caller stops. */
 import type { Topology } from '../cluster/topology.ts';
+import { Channel } from '../context/channel.ts';
+import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
+import type { TribEvent } from '../context/events.ts';
+import { Job } from '../context/jobs/job.ts';
+import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
+import { openPool } from '../context/open-pool.ts';
+import type { OperationOptions } from '../context/options.ts';
+import { Pace } from '../context/throttle/pace.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
-import { Channel } from '../runtime/channel.ts';
-import { type Context, defaultJoinTimeoutMs } from '../runtime/context.ts';
-import type { TribEvent } from '../runtime/events.ts';
-import { Job } from '../runtime/jobs/job.ts';
-import { nameJobsIn } from '../runtime/jobs/refuse-beside-jobs.ts';
-import { openPool } from '../runtime/open-pool.ts';
-import type { OperationOptions } from '../runtime/options.ts';
-import { Pace } from '../runtime/pace.ts';
 
 /**
  * The operation continues after a `yield` only when its caller has handled the event; `context.emit` does not wait.

@@ -2,9 +2,9 @@
 import type { Finding } from '../cluster/finding.ts';
 import { findProblems, hasErrors } from '../cluster/health.ts';
 import type { Topology } from '../cluster/topology.ts';
+import { openPool } from '../context/open-pool.ts';
 import { TribError } from '../core/errors.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
-import { openPool } from '../runtime/open-pool.ts';
 import type { GroupFinding } from '../sentinel/finding.ts';
 import type { Group } from '../sentinel/group.ts';
 import { findGroupProblems } from '../sentinel/health.ts';

@@ -4,11 +4,11 @@
  */
 import { ReplyError, refusal } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { failover, takeOver } from './failover/run.ts';
 import { introduce } from './meet/run.ts';

@@ -6,13 +6,13 @@
  * Source: Redis cluster.c verifyClusterConfigWithData, clusterUpdateSlotsConfigWith.
  */
 import { isAlone } from '../cluster/node-state.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { Adopt } from '../plan/steps/adopt.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { askLoadedNode } from '../runtime/ask-loaded.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
 import { ownLineOf } from '../survey/cluster-nodes.ts';
+import { askLoadedNode } from './ask-loaded.ts';
 import { announceSlots } from './claims/announce.ts';
 import { takeSlots } from './claims/run.ts';
 import { join } from './join.ts';
@@ -24,9 +24,9 @@ export async function adopt(step: Adopt, context: StepContext): Promise<'done' |
   const own = ownLineOf(view.lines);
   if (own?.id !== node.id) throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`);
   // Unlike CLUSTER RESET, this keeps the data of a replica.
-  if (own.masterId !== undefined) await client.demand(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
+  if (own.masterId !== undefined) await client.callOrFail(['CLUSTER', 'FAILOVER', 'TAKEOVER']);
   else if (isAlone({ view }) && own.slots.length > 0)
-    await client.demand(['CLUSTER', 'DELSLOTS', ...SlotSet.fromRanges(own.slots)]);
+    await client.callOrFail(['CLUSTER', 'DELSLOTS', ...SlotSet.fromRanges(own.slots)]);
   await join({ kind: 'join', node, members }, context);
   await untilEpochIsKnown(step, context);
   const outcome = await takeSlots({ kind: 'take-slots', node, slots, target: undefined }, context);

@@ -1,8 +1,8 @@
 /** Assigns unassigned slots to a node with CLUSTER ADDSLOTS. */
 
+import type { StepContext } from '../context/context.ts';
 import type { AssignSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import type { StepContext } from '../runtime/context.ts';
 import { askNode } from '../survey/ask-node.ts';
 
 export async function assignSlots(step: AssignSlots, context: StepContext): Promise<'done' | 'already'> {
@@ -14,6 +14,6 @@ export async function assignSlots(step: AssignSlots, context: StepContext): Prom
   const missing = [...SlotSet.fromRanges(step.slots)].filter((slot) => !owned.has(slot));
   if (missing.length === 0) return 'already';
   // Servers before 7.0 lack ADDSLOTSRANGE.
-  await context.pool.at(holder).demand(['CLUSTER', 'ADDSLOTS', ...missing]);
+  await context.pool.at(holder).callOrFail(['CLUSTER', 'ADDSLOTS', ...missing]);
   return 'done';
 }

@@ -1,8 +1,8 @@
 /** Cancels a failed atomic migration of Redis on the ends that keep it. */
 
+import type { StepContext } from '../context/context.ts';
 import type { CancelMigration } from '../plan/steps/cancel-migration.ts';
 import { isStuck } from '../protocol/text/slot-migrations.ts';
-import type { StepContext } from '../runtime/context.ts';
 import { cancelTask, taskOf } from './move-slots/atomic-tasks.ts';
 
 export async function cancelMigration(

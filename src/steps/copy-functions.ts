@@ -5,12 +5,12 @@
 
 import { type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import type { StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { isUnknownCommand } from '../protocol/text/server-replies.ts';
-import type { StepContext } from '../runtime/context.ts';
-import { warning } from '../runtime/events.ts';
 import { serverOfPlan } from '../survey/addresses.ts';
 import { poolOfSource } from './import-keys/source.ts';
 
@@ -36,9 +36,9 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
       hint: 'If they are not needed, run FUNCTION FLUSH on it, then trib resume.',
     });
   }
-  const payload = await source.demand(dump, { repeatable: true });
+  const payload = await source.callOrFail(dump, { repeatable: true });
   if (!Buffer.isBuffer(payload)) return 'already';
-  await target.demand(['FUNCTION', 'RESTORE', payload]);
+  await target.callOrFail(['FUNCTION', 'RESTORE', payload]);
   return 'done';
 }
 
@@ -55,7 +55,7 @@ export async function copyLibraries(step: CopyLibraries, context: StepContext): 
     .then((source) => librariesOf(sources.at(source)))
     .finally(() => external?.close());
   for (const code of missing.flatMap((name) => libraries.get(name) ?? []))
-    await target.demand(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
+    await target.callOrFail(['FUNCTION', 'LOAD', Buffer.from(code, 'latin1')]);
   return 'done';
 }
 

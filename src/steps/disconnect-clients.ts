@@ -2,9 +2,9 @@
 
 import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import type { Context } from '../context/context.ts';
+import { note } from '../context/events.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import type { Context } from '../runtime/context.ts';
-import { note } from '../runtime/events.ts';
 
 export const killCommands: readonly Command[] = ['normal', 'pubsub'].map((type) => [
   'CLIENT',

@@ -5,11 +5,11 @@
 
 import { ReplyError } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
+import { type StepContext, uninterruptible, waitFor } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import { type StepContext, uninterruptible, waitFor } from '../runtime/context.ts';
-import { warning } from '../runtime/events.ts';
 
 const savingFields = ['rdb_bgsave_in_progress', 'aof_rewrite_in_progress', 'aof_rewrite_scheduled'];
 

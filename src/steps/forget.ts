@@ -5,14 +5,14 @@
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
-import { warning } from '../runtime/events.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
@@ -65,7 +65,7 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
   try {
     const command = ['CLUSTER', 'NODES'];
-    const reply = await pool.at(node).demand(command, { repeatable: true, timeoutMs: replyTimeoutMs });
+    const reply = await pool.at(node).callOrFail(command, { repeatable: true, timeoutMs: replyTimeoutMs });
     return { node, lines: parseNodes(String(reply)) };
   } catch (error) {
     if (!(error instanceof TribError) || error.code === 'auth') throw error;

@@ -8,6 +8,7 @@
 
 import type { Command } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import type { StepContext } from '../context/context.ts';
 import type { TribError } from '../core/errors.ts';
 import type { GatherKeys } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -15,16 +16,14 @@ import type { Address } from '../protocol/text/addresses.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
-import type { StepContext } from '../runtime/context.ts';
-import { untilReplicated } from '../runtime/guards/until-ready.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { databasesOf } from '../survey/databases.ts';
 import { countKeys } from '../survey/slot-keys.ts';
 import { differOnTwoNodes } from '../transfer/keys-differ.ts';
-import { SizeGuard } from '../transfer/migrate/large-keys.ts';
+import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
 import {
   allowMore,
   keysSkipped,
@@ -33,6 +32,7 @@ import {
   StuckSlot,
   stuckBecause,
 } from '../transfer/stuck-slot.ts';
+import { untilReplicated } from './until-target-serves.ts';
 
 const slotsAtOnce = 256;
 
@@ -79,7 +79,7 @@ export async function gatherKeys(
         stuck.push(error);
       }
     }
-    await demandAll(source, setStable(drained));
+    await sendAll(source, setStable(drained));
   }
   await untilReplicated(context);
   if (stuck.length > 0) throw whyLeft(source.address, owner.address, stuck);
@@ -104,7 +104,7 @@ async function openOnSource(
   lines: readonly NodeLine[],
 ): Promise<void> {
   const known = SlotSet.fromRanges(lines.find(({ id }) => id === ownerId)?.slots ?? []);
-  await demandAll(
+  await sendAll(
     source,
     slots.flatMap((slot): Command[] => [
       ...(known.has(slot) ? [] : setSlots([slot], 'NODE', ownerId)),

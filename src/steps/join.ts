@@ -5,11 +5,11 @@
 import { OtherServer } from '../client/proof.ts';
 import { isSettled } from '../cluster/merge.ts';
 import type { NodeView } from '../cluster/topology.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
 import { introduce } from './meet/run.ts';
 

@@ -1,12 +1,12 @@
 /** Opens slots between two masters, and closes slots on one, with CLUSTER SETSLOT if still necessary. */
 import { openSlotsOf } from '../cluster/replica-slots.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type CloseOnReplica, type CloseSlots, nameOfRef, type OpenSlots } from '../plan/plan.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import type { OpenSlot } from '../protocol/text/nodes.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
 import { fetchOwnNode, isMaster } from '../survey/cluster-nodes.ts';
-import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
 
 /** Skips slots that the source no longer owns. */
 export async function openSlotsBetween(
@@ -21,8 +21,8 @@ export async function openSlotsBetween(
   const wanted = [...SlotSet.fromRanges(slots)].filter((slot) => given.has(slot) && !taken.has(slot));
   const toImport = without(wanted, other?.importing ?? [], source.id);
   const toMigrate = without(wanted, own.migrating, target.id);
-  await demandAll(taker, setSlots(toImport, 'IMPORTING', source.id));
-  await demandAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
+  await sendAll(taker, setSlots(toImport, 'IMPORTING', source.id));
+  await sendAll(giver, setSlots(toMigrate, 'MIGRATING', target.id));
   return toImport.length + toMigrate.length === 0 ? 'already' : 'done';
 }
 
@@ -36,7 +36,7 @@ export async function closeSlots(
   if (!isMaster(own)) return 'already';
   const wanted = SlotSet.fromRanges(slots);
   const open = own[state].filter(({ slot, nodeId }) => nodeId === otherId && wanted.has(slot));
-  await demandAll(client, setStable(open.map(({ slot }) => slot)));
+  await sendAll(client, setStable(open.map(({ slot }) => slot)));
   return open.length === 0 ? 'already' : 'done';
 }
 
@@ -60,7 +60,7 @@ export async function closeOnReplica(
   };
   const open = await leftOpen();
   if (open.length === 0) return 'already';
-  await demandAll(leader, setStable(open));
+  await sendAll(leader, setStable(open));
   const giveUp = () =>
     new TribError('timeout', `Replica ${nameOfRef(replica)} still has open slots.`, {
       hint: `Check whether it is connected to its master. If it is, restart the replica, or remove it with trib del-node and add it again.`,

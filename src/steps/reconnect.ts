@@ -8,13 +8,13 @@
 
 import { isFailing } from '../cluster/merge.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { joinLimits, type StepContext, waitFor } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
-import { joinLimits, type StepContext, waitFor } from '../runtime/context.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { introduce } from './meet/run.ts';

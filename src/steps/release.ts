@@ -3,8 +3,8 @@
  * copy of the master's data, and makes the node forget the others, with which it then reconnects.
  */
 
+import type { StepContext } from '../context/context.ts';
 import type { Release } from '../plan/steps/release.ts';
-import type { StepContext } from '../runtime/context.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { emptyFiles } from './empty-files.ts';
 import { join } from './join.ts';
@@ -13,7 +13,7 @@ export async function release({ node, members }: Release, context: StepContext):
   const view = await askNode(context.pool, node);
   const isReplica = view.lines.find(({ id }) => id === node.id)?.masterId !== undefined;
   if (isReplica) {
-    await context.pool.at(node).demand(['CLUSTER', 'RESET', 'SOFT']);
+    await context.pool.at(node).callOrFail(['CLUSTER', 'RESET', 'SOFT']);
     await emptyFiles(node, context);
   }
   const joined = await join({ kind: 'join', node, members }, context);

@@ -2,6 +2,8 @@
 
 import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { ReplicaFailover } from '../plan/steps/replica-failover.ts';
@@ -10,11 +12,9 @@ import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { hasBug } from '../protocol/text/releases.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
-import { type StepContext, stillWaiting, waitFor } from '../runtime/context.ts';
-import { warning } from '../runtime/events.ts';
-import { noFailover, presenceOf, setBack, setDirective } from '../runtime/temporary-settings.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { fetchNodes, ownLineOf } from '../survey/cluster-nodes.ts';
+import { noFailover, presenceOf, setBack, setDirective } from './temporary-settings.ts';
 
 export async function replicaFailover(
   { nodes, allow }: ReplicaFailover,

@@ -1,9 +1,9 @@
 /** Makes a node a replica with CLUSTER REPLICATE, and retries while the node does not know the master yet. */
 import { ReplyError, refusal } from '../client/command.ts';
+import { type StepContext, waitFor } from '../context/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
-import { askLoadedNode } from '../runtime/ask-loaded.ts';
-import { type StepContext, waitFor } from '../runtime/context.ts';
+import { askLoadedNode } from './ask-loaded.ts';
 
 export async function replicate(
   { node, master }: Replicate,

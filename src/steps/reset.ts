@@ -5,18 +5,18 @@
 
 import { ConnectionLost, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
+import type { StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reset } from '../plan/steps/reset.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
-import type { StepContext } from '../runtime/context.ts';
-import { warning } from '../runtime/events.ts';
-import { displacementOf, presenceOf } from '../runtime/temporary-settings.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
+import { displacementOf, presenceOf } from './temporary-settings.ts';
 
 export async function reset({ node }: Reset, context: StepContext): Promise<'done' | 'already'> {
   const name = formatAddress(node.address);

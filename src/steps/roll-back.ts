@@ -6,17 +6,17 @@
  * for a moment and both masters import the slot: they accept MIGRATE, but redirect clients to each other.
  */
 import type { Command } from '../client/command.ts';
+import type { StepContext } from '../context/context.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
-import type { StepContext } from '../runtime/context.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
-import { SizeGuard } from '../transfer/migrate/large-keys.ts';
+import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { demandAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
 import { StuckSlot } from '../transfer/stuck-slot.ts';
 import { whyLeft } from './gather-keys.ts';
 
@@ -68,9 +68,9 @@ async function returnKeys(
   const [holder, owner] = [pool.at(source), pool.at(target)];
   const owned = SlotSet.fromRanges((await fetchOwnNode(owner))?.slots ?? []);
   const left = new SlotSet(slots);
-  await demandAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));
+  await sendAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));
   try {
-    await demandAll(
+    await sendAll(
       owner,
       slots.flatMap((slot): Command[] => [
         // An earlier run may have ended after DELSLOTS, which refuses an unassigned slot.
@@ -83,16 +83,16 @@ async function returnKeys(
     await delay(clock, redirectedMs);
     for (const slot of slots) {
       await drainer.drain(slot);
-      await demandAll(owner, setSlots([slot], 'NODE', target.id));
+      await sendAll(owner, setSlots([slot], 'NODE', target.id));
       left.delete(slot);
-      await demandAll(holder, setStable([slot]));
+      await sendAll(holder, setStable([slot]));
     }
   } catch (error) {
     const reopen = (slot: number): Command[] => [
       ...setSlots([slot], 'NODE', target.id),
       ...setSlots([slot], 'MIGRATING', source.id),
     ];
-    await demandAll(owner, [...left].flatMap(reopen));
+    await sendAll(owner, [...left].flatMap(reopen));
     throw error instanceof StuckSlot ? whyLeft(source.address, target.address, [error]) : error;
   }
 }

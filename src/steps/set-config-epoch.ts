@@ -1,8 +1,8 @@
 /** Gives a new node a unique config epoch, so that the claims of two masters never have the same rank. */
 import { ReplyError, refusal } from '../client/command.ts';
+import type { StepContext } from '../context/context.ts';
 import type { SetConfigEpoch } from '../plan/plan.ts';
 import { hasEpoch } from '../protocol/text/server-replies.ts';
-import type { StepContext } from '../runtime/context.ts';
 
 export async function setConfigEpoch(
   step: SetConfigEpoch,

@@ -3,10 +3,10 @@
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
 import { ReplyError, refusal } from '../client/command.ts';
+import type { StepContext } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
 import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
-import type { StepContext } from '../runtime/context.ts';
 
 /** The reply of a node that has the timeout but no configuration file to save it. */
 export const notSaved = 'OK until the next restart: it has no configuration file';
@@ -19,7 +19,7 @@ export async function setNodeTimeout(
   const rewrite = ['CONFIG', 'REWRITE'];
   try {
     const client = pool.at(node);
-    await client.demand(set, { repeatable: true });
+    await client.callOrFail(set, { repeatable: true });
     const [kept] = await client.pipeline([rewrite], { repeatable: true });
     if (kept instanceof ReplyError && !hasNoConfigFile(kept.message)) {
       throw refusal(node.address, rewrite, kept);

@@ -4,13 +4,13 @@
  */
 import { whyBehind } from '../cluster/readiness.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { WaitReplicaSync } from '../plan/steps/wait-replica-sync.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type StepContext, stillWaiting, waitFor } from '../runtime/context.ts';
-import { presenceOf } from '../runtime/temporary-settings.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
+import { presenceOf } from './temporary-settings.ts';
 
 export async function waitReplicaSync(
   { replica, master }: WaitReplicaSync,

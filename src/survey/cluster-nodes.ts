@@ -6,7 +6,7 @@ export const clusterNodes = ['CLUSTER', 'NODES'] as const;
 
 /** Throws a TribError. */
 export async function fetchNodes(client: NodeClient): Promise<NodeLine[]> {
-  return parseNodes(String(await client.demand(clusterNodes, { repeatable: true })));
+  return parseNodes(String(await client.callOrFail(clusterNodes, { repeatable: true })));
 }
 
 /** The line of the queried node. */

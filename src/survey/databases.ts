@@ -15,7 +15,7 @@ export function databasesIn(reply: Reply | undefined): number[] {
 
 /** Databases that hold keys, ascending. Throws a TribError. */
 export async function databasesOf(client: NodeClient): Promise<number[]> {
-  return databasesIn(await client.demand(keyspaceCommand, { repeatable: true }));
+  return databasesIn(await client.callOrFail(keyspaceCommand, { repeatable: true }));
 }
 
 /** Those of the given databases that the node lacks. Throws a TribError if it does not answer. */

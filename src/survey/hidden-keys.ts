@@ -52,7 +52,7 @@ async function askHiddenTotal(client: NodeClient): Promise<number> {
   if (Array.isArray(executed)) return Number(executed[0]) - sumOf(executed.slice(1));
   // MULTI or DBSIZE is denied. Keys that were hidden throughout show in the totals before and after.
   const totals = [['CLUSTER', 'INFO'], keyspaceCommand];
-  const answers = await client.demandAll([...totals, ...counts, ...totals], { repeatable: true });
+  const answers = await client.callAllOrFail([...totals, ...counts, ...totals], { repeatable: true });
   const infos = [answers.slice(0, 2), answers.slice(-2)].map((texts) => parseInfo(texts.join('\n')));
   // INFO also counts the keys of an atomic migration, until they have an owner or are deleted.
   const isMigrating = (info: InfoFields): boolean =>

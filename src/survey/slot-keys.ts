@@ -13,7 +13,7 @@ export async function countKeys(
 ): Promise<number[]> {
   const asked = databases ?? (await databasesOf(client));
   const counts = await Promise.all(
-    asked.map((database) => client.in(database).demandAll(slots.map(countKeysIn), { repeatable: true })),
+    asked.map((database) => client.in(database).callAllOrFail(slots.map(countKeysIn), { repeatable: true })),
   );
   return slots.map((_, index) => counts.reduce((sum, replies) => sum + Number(replies[index]), 0));
 }

@@ -1,6 +1,7 @@
 /** Says when the clocks of masters differ from each other or from ours: each lets keys expire by its own. Pure. */
+
+import { roughly } from '../context/jobs/job-text.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { roughly } from '../runtime/jobs/job-text.ts';
 
 export interface ClockOffset {
   readonly address: Address;

@@ -46,9 +46,9 @@ async function readsKeysOf(
 ): Promise<boolean | undefined> {
   const [giver, taker] = [pool.at(source), pool.at(target)];
   for (const database of await databasesOf(giver)) {
-    const [key] = keysIn(await giver.in(database).demand(listKeys(slot, 1), { repeatable: true }));
+    const [key] = keysIn(await giver.in(database).callOrFail(listKeys(slot, 1), { repeatable: true }));
     if (key === undefined) continue;
-    const payload = await giver.in(database).demand(['DUMP', key], { repeatable: true });
+    const payload = await giver.in(database).callOrFail(['DUMP', key], { repeatable: true });
     if (!Buffer.isBuffer(payload)) continue;
     for (const each of possiblePayloads(payload, source.view?.isBundled === true)) {
       const [, reply] = await taker.pipeline([['ASKING'], versionQuestion(key, each)], { repeatable: true });

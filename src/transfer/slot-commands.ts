@@ -25,7 +25,7 @@ export function setStable(slots: readonly number[]): Command[] {
 }
 
 /** Sends repeatable commands that must all succeed. Throws a TribError ("unsafe" if the node is a replica). */
-export async function demandAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
+export async function sendAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
   refuseAny(client, commands, await sendUntilReplicated(client, commands));
 }
 
@@ -33,9 +33,9 @@ const allowsTransactions = new WeakMap<NodeClient, boolean>();
 
 /**
  * Executes the commands in one transaction, or `otherwise` without one if the node denies MULTI or EXEC. Throws like
- * demandAll.
+ * sendAll.
  */
-export async function demandAtOnce(
+export async function sendAtomically(
   client: NodeClient,
   commands: readonly Command[],
   otherwise = commands,
@@ -45,7 +45,7 @@ export async function demandAtOnce(
     const isDenied = ended instanceof ReplyError && !isUnavailable(ended.message);
     allowsTransactions.set(client, !isDenied);
   }
-  if (allowsTransactions.get(client) === false) return demandAll(client, otherwise);
+  if (allowsTransactions.get(client) === false) return sendAll(client, otherwise);
   const sent: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
   const replies = await client.pipeline(sent, { repeatable: true });
   refuseAny(client, sent, replies);
@@ -126,7 +126,7 @@ export async function takeUnclaimed(
   target: NodeClient,
   slots: readonly number[],
 ): Promise<void> {
-  await demandAll(target, [
+  await sendAll(target, [
     ...setSlots(slots, 'IMPORTING', step.source.id),
     ...setSlots(slots, 'NODE', step.target.id),
   ]);

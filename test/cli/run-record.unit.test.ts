@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { Journal } from '../../src/cli/journal.ts';
 import { RunRecord } from '../../src/cli/run-record.ts';
 import type { Session } from '../../src/cli/session.ts';
+import { Conflict } from '../../src/context/jobs/conflict.ts';
 import { messageOf, TribError } from '../../src/core/errors.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
-import { Conflict } from '../../src/runtime/conflict.ts';
 import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 

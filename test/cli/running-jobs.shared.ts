@@ -1,7 +1,7 @@
 /** What the tests of running-jobs.*test.ts share. */
 import { afterEach, beforeEach, expect } from 'vitest';
+import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
-import type { PaceChange } from '../../src/runtime/jobs/messages.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { type RunningProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
-import { SENTINEL_PORT_OFFSET } from '../../src/operations/up/run-group.ts';
+import { SENTINEL_PORT_OFFSET } from '../../src/operations/up/group.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { type Ran, tribScript } from '../helpers/programs/run.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';

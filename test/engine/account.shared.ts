@@ -1,7 +1,8 @@
 /** What the tests of account.*test.ts share. */
+
+import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { TribEvent } from '../../src/index.ts';
-import { Pace } from '../../src/runtime/pace.ts';
 import { runToEnd, type Scene } from './scene.ts';
 
 /** Runs the command slowly, and pauses it for `work` after its first keys. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { lossChance, sampleSize } from '../../src/context/guards/spot-check.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { chanceOf, noShare } from '../../src/core/shares.ts';
-import { judgeKeys, type Observations, type TargetSample } from '../../src/engine/verify/judge.ts';
-import { removalsBetween, unknownRemovals } from '../../src/engine/verify/removals.ts';
-import { lossChance, sampleSize } from '../../src/runtime/guards/spot-check.ts';
+import { judgeKeys, type Observations, type TargetSample } from '../../src/engine/account/judge.ts';
+import { removalsBetween, unknownRemovals } from '../../src/engine/account/removals.ts';
 
 const of = (missing: number, asked = sampleSize) => ({ asked, missing });
 const busy = { counted: 50_000, isBound: false };

@@ -1,12 +1,12 @@
 import { afterEach, expect, it } from 'vitest';
 import type { Layout } from '../../src/cluster/layout.ts';
+import type { OperationOptions } from '../../src/context/options.ts';
 import { drain } from '../../src/operations/drain/run.ts';
 import { rebalance } from '../../src/operations/rebalance/run.ts';
 import { replaceNode } from '../../src/operations/replace-node/run.ts';
 import { applyLayout } from '../../src/operations/topology/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import type { NodeLine } from '../../src/protocol/text/nodes.ts';
-import type { OperationOptions } from '../../src/runtime/options.ts';
 import { anyPort, during, linesAt, type Scene, startScene } from '../helpers/faults/plans-under-failover.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 

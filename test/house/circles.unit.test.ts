@@ -1,7 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { dirname, relative, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { folderOf, src } from './folders.ts';
+import { files, folderOf, src } from './folders.ts';
 
 /** Includes types. Leaves out `import()`, which loads a file only when it is needed. */
 function importsOf(file: string): string[] {
@@ -21,7 +21,6 @@ it('files outside src/node do not import each other in a circle', () => {
     visited.add(file);
     for (const target of importsOf(file)) visit(target, [...path, file]);
   };
-  for (const name of readdirSync(src, { recursive: true, encoding: 'utf8' }))
-    if (name.endsWith('.ts')) visit(join(src, name), []);
+  for (const file of files) visit(file, []);
   expect(circles, 'Move what both need into a file of its own').toEqual([]);
 });

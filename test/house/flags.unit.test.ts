@@ -23,9 +23,7 @@ import * as status from '../../src/local/status.ts';
 import { commands } from '../../src/operations/index.ts';
 import { Reshard } from '../../src/operations/reshard/command.ts';
 import * as candidates from '../../src/operations/resume/candidates.ts';
-import * as heat from '../../src/operations/slots/run-heat.ts';
 import * as up from '../../src/operations/up/foreground.ts';
-import * as watch from '../../src/operations/watch/run/watch.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan } from '../../src/plan/plan.ts';
 import { serialisePlan } from '../../src/plan/plan-file.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
@@ -119,8 +117,6 @@ beforeAll(async () => {
     for (const [name, value] of Object.entries(module))
       if (typeof value === 'function') intercept(module, name, askingOperation);
   }
-  intercept(watch, 'watch');
-  intercept(heat, 'slotHeat', nothing);
   intercept(up, 'startAndShow');
   intercept(down, 'down', nothing);
   intercept(status, 'status', nothing);

@@ -1,16 +1,30 @@
-/** Finds the folder of src/ that a file is in, and the role of a file of an operation. */
-import { relative, resolve } from 'node:path';
+/** Lists the files of src/, with their folders and imports. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 
 export const src = resolve(import.meta.dirname, '../../src');
+
+export const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.ts'))
+  .map((name) => join(src, name));
 
 export function folderOf(file: string): string {
   return relative(src, file).split('/')[0] as string;
 }
 
-/** An operation plans in `plan*.ts` and runs in `run*`; its other files serve the terminal, as those of cli/ do. */
-export function roleOf(file: string): 'plan' | 'run' | 'terminal' | undefined {
-  const [folder, , name = ''] = relative(src, file).split('/');
-  if (folder !== 'operations') return folder === 'cli' ? 'terminal' : undefined;
-  if (name.startsWith('plan')) return 'plan';
-  return name.startsWith('run') ? 'run' : 'terminal';
+export function importsOf(file: string): string[] {
+  const found = readFileSync(file, 'utf8').matchAll(/(?:\bfrom\s+|\bimport\s*\(\s*|^import\s+)'([^']+)'/gm);
+  return Array.from(found, ([, specifier = '']) => specifier);
+}
+
+/** The entry points of the library, the run.ts of each operation, and what they import outside cli/. */
+export const library = new Set(files.filter((file) => /src\/(testing\/)?index\.ts$|\/run\.ts$/.test(file)));
+// The loop also visits what it adds to the set.
+for (const file of library) {
+  const targets = importsOf(file).flatMap((one) => (one.startsWith('.') ? resolve(dirname(file), one) : []));
+  for (const target of targets) if (folderOf(target) !== 'cli') library.add(target);
+}
+
+export function servesTerminal(file: string): boolean {
+  return ['cli', 'operations'].includes(folderOf(file)) && !library.has(file);
 }

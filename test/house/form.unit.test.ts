@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { roleOf } from './folders.ts';
+import { servesTerminal } from './folders.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 
@@ -49,7 +49,7 @@ describe('source files', () => {
     const systemTime =
       /(?<![.\w])(?:Date\.now|setTimeout|setInterval|setImmediate|queueMicrotask|process\.nextTick|performance\.now)\b/;
     const violations = sources
-      .filter(({ name }) => name !== 'src/core/real-time.ts' && roleOf(join(root, name)) !== 'terminal')
+      .filter(({ name }) => name !== 'src/core/real-time.ts' && !servesTerminal(join(root, name)))
       .filter(({ text }) => systemTime.test(text.replace(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, '')));
     expect(violations.map(({ name }) => name)).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { folderOf, roleOf, src } from './folders.ts';
+import { files, folderOf, importsOf, library, src } from './folders.ts';
 
 const base = ['core', 'protocol', 'client'];
 const administrator = [
@@ -9,7 +9,7 @@ const administrator = [
   'sentinel',
   'plan',
   'survey',
-  'runtime',
+  'context',
   'transfer',
   'steps',
   'engine',
@@ -41,15 +41,8 @@ const nodeFolders = [
   'sentinel',
 ];
 
-function importsOf(file: string): string[] {
-  const text = readFileSync(file, 'utf8');
-  return [...text.matchAll(/(?:\bfrom\s+|\bimport\s*\(\s*|^import\s+)'([^']+)'/gm)].map(
-    (match) => match[1] as string,
-  );
-}
-
 function isPure(file: string): boolean {
-  return pureFolders.includes(folderOf(file)) || roleOf(file) === 'plan';
+  return pureFolders.includes(folderOf(file)) || /\/operations\/[^/]+\/plan[^/]*$/.test(file);
 }
 
 /** The imports of project files that `isWrong` rejects. */
@@ -79,10 +72,6 @@ function upwardImports(file: string): string[] {
 }
 
 describe('imports', () => {
-  const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.ts'))
-    .map((name) => join(src, name));
-
   it('are read from the source tree', () => {
     expect(files.length).toBeGreaterThan(10);
   });
@@ -121,9 +110,8 @@ describe('imports', () => {
     ]);
   });
 
-  it('keep the library free of the terminal', () => {
-    const library = files.filter((file) => roleOf(file) !== 'terminal' && file !== join(src, 'program.ts'));
-    expect(wrongImports(library, (_, target) => roleOf(target) === 'terminal')).toEqual([]);
+  it('keep the library, and the run.ts of each operation, free of the terminal', () => {
+    expect(wrongImports([...library], (_, target) => folderOf(target) === 'cli')).toEqual([]);
   });
 
   it('a folder of the node uses only those below it', () => {

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { fix } from '../../src/index.ts';
-import { watch } from '../../src/operations/watch/run/watch.ts';
+import { watch } from '../../src/operations/watch/run.ts';
 import { startSentinel, type TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { paused, problems, run, started } from './diagnosis.shared.ts';

@@ -1,10 +1,10 @@
 /** Tests imports into a cluster with several databases. */
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import type { TribEvent } from '../../src/context/events.ts';
 import { apply } from '../../src/operations/apply/run.ts';
 import { type ImportOptions, importKeys } from '../../src/operations/import/run.ts';
 import { defaultMoveOptions, type Plan } from '../../src/plan/plan.ts';
 import { parsePlan, serialisePlan } from '../../src/plan/plan-file.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import type { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { oneMaster } from '../helpers/servers/one-master.ts';

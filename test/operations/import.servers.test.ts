@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
-import { goOnWords, redisCli, signalled, trib } from '../helpers/programs/run.ts';
+import { redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import {
   driftMs,
@@ -92,7 +92,7 @@ describeOnRedis7('trib import', (redis7) => {
     );
     expect(ended.code).toBe(130);
     expect(await keysThere()).toBe(100_000 - Number(await source.client.text('DBSIZE')));
-    const words = goOnWords(ended);
+    const words = wordsToContinue(ended);
     expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
     expect(await keysThere()).toBe(100_000);
   });

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { goOnWords, type Ran, redisCli, signalled, trib } from '../helpers/programs/run.ts';
+import { type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
 
@@ -58,7 +58,7 @@ describeOnRedis7('trib reshard', (redis7) => {
       expect(after[0]).toBe((before[0] ?? 0) + moved);
       expect(moved).toBeLessThan(3000);
       await expectAllWell();
-      const words = goOnWords(ended);
+      const words = wordsToContinue(ended);
       expect(words.join(' ')).toMatch(/^resume 127\.0\.0\.1:\d+ --yes$/);
       const rest = await trib(words);
       expect([rest.code, rest.stderr]).toEqual([0, '']);

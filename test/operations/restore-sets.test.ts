@@ -11,13 +11,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import type { TribEvent } from '../../src/context/events.ts';
 import { type Clock, systemClock } from '../../src/core/clock.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
 import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 

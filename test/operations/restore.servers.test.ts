@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { goOnWords, signalled, trib } from '../helpers/programs/run.ts';
+import { signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7, type TestEngine } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { dir, first, keysThere, live, saveTo, useSetUp } from './restore.shared.ts';
@@ -29,7 +29,7 @@ describeOnRedis7('trib restore', (redis7) => {
     await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
     const ended = await signalled(['restore', dir, first, '--yes'], 'SIGINT', someThere);
     expect([ended.code, await keysThere()]).toEqual([130, expect.toSatisfy((count) => count < 150_000)]);
-    const words = goOnWords(ended);
+    const words = wordsToContinue(ended);
     expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
     expect(await keysThere()).toBe(150_000);
   });

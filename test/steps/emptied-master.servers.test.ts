@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import type { TribEvent } from '../../src/context/events.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';

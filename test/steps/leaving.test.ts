@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
+import type { StepContext } from '../../src/context/context.ts';
+import type { TribEvent } from '../../src/context/events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
-import type { StepContext } from '../../src/runtime/context.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import { copyFunctions } from '../../src/steps/copy-functions.ts';
 import { failover } from '../../src/steps/failover/run.ts';
 import { forget } from '../../src/steps/forget.ts';

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
+import type { StepContext } from '../../src/context/context.ts';
+import type { TribEvent } from '../../src/context/events.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { chooseDialect } from '../../src/engine/preflight/choose-engine.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots, PLAN_VERSION } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
-import type { StepContext } from '../../src/runtime/context.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';

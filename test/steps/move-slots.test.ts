@@ -1,14 +1,14 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
+import type { StepContext } from '../../src/context/context.ts';
+import type { TribEvent } from '../../src/context/events.ts';
+import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { TribError } from '../../src/core/errors.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/plan/plan.ts';
 import { rangesOf } from '../../src/protocol/slots/slot-set.ts';
-import type { StepContext } from '../../src/runtime/context.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
-import { Pace } from '../../src/runtime/pace.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
+import type { StepContext } from '../../src/context/context.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { Interrupted } from '../../src/core/errors.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
-import type { StepContext } from '../../src/runtime/context.ts';
 import { waitAgreement } from '../../src/steps/waits/wait-agreement.ts';
 import { waitServing } from '../../src/steps/waits/wait-serving.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
 import { defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { readSnapshot } from '../../src/client/snapshot.ts';
+import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
 import { releaseSource } from '../../src/operations/sync/run.ts';
-import { Pace } from '../../src/runtime/pace.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';

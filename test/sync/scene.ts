@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { TribEvent } from '../../src/context/events.ts';
 import { failover } from '../../src/operations/failover/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { type SyncOptions, sync } from '../../src/operations/sync/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
 import { defaultMoveOptions, type Engine } from '../../src/plan/plan.ts';
 import type { SyncResult, Verification } from '../../src/plan/reports.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import {
   type ClusterOptions,
   startCluster,

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { TribEvent } from '../../src/context/events.ts';
 import { seededRandom } from '../../src/core/random.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
-import type { TribEvent } from '../../src/runtime/events.ts';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';

@@ -3,9 +3,9 @@
 import { migrationsIn } from '../../cluster/migrations.ts';
 import { stateOf } from '../../cluster/node-state.ts';
 import { type ClusterNode, countSlots, inOrder, type Topology } from '../../cluster/topology.ts';
+import { EVENTS_VERSION, type TribEvent } from '../../context/events.ts';
 import { systemClock } from '../../core/clock.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
-import { EVENTS_VERSION, type TribEvent } from '../../runtime/events.ts';
 import { groupData } from './group/data.ts';
 
 function nodeData(node: ClusterNode, topology: Topology): Record<string, unknown> {

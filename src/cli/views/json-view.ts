@@ -1,9 +1,9 @@
 /** Prints --json: collects the events into one document. docs/output.md lists its fields. */
 
 import { describeImpact } from '../../cluster/impact.ts';
+import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Account, Preflight } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
 import { type Session, writeJson } from '../session.ts';
 import { clusterData } from './data.ts';
 import { groupData } from './group/data.ts';
@@ -72,7 +72,7 @@ function fieldsOf(event: TribEvent): object {
     case 'compared':
       return { differences: event.differences, notes: event.notes };
     case 'interrupted':
-      return { left: event.left, goOn: event.goOn };
+      return { left: event.left, continueWith: event.continueWith, goOn: event.goOn };
     case 'backup-made':
       return { dir: event.dir, backup: event.manifest };
     case 'source-counted':

@@ -2,8 +2,8 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import type { Column } from './terminal/columns.ts';
 

@@ -2,10 +2,10 @@
 
 import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
+import type { Finished, TribEvent } from '../../context/events.ts';
 import type { Plan, Step } from '../../plan/plan.ts';
 import { describeStep } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
 import type { Session } from '../session.ts';
 import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';

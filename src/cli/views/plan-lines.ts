@@ -1,8 +1,8 @@
 /** Lines that describe the steps of a plan, for operations without lines of their own. */
 
+import type { Finished } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import { describeStep, type Plan } from '../../plan/plan.ts';
-import type { Finished } from '../../runtime/events.ts';
 
 /** Lists all steps, for --dry-run and for plans from files. */
 export function stepLines(plan: Plan): string[] {

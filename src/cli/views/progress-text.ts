@@ -1,9 +1,9 @@
 /** Sums the progress of parts that run in parallel, such as files or nodes. */
 
+import type { TribEvent } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 
 type Progress = Extract<TribEvent, { type: 'progress' }>;
 

@@ -1,10 +1,10 @@
 /** Words the preflight and the account of a plan, alike for pipes and terminals. */
 
+import type { TribEvent } from '../../context/events.ts';
+import { note, warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { note, warning } from '../../runtime/events.ts';
 
 /** Only a dry run also shows the rules that passed, and the memory of nodes without a limit. Refusals are errors. */
 export function preflightNotes({ results, memory }: Preflight, isDry: boolean): TribEvent[] {

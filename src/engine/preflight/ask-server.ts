@@ -7,8 +7,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { allowMigration } from '../../runtime/temporary-settings.ts';
 import { librariesIn } from '../../steps/copy-functions.ts';
+import { allowMigration } from '../../steps/temporary-settings.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import type { Server } from './facts.ts';
 

@@ -2,6 +2,7 @@
 
 import type { Users } from '../../cluster/acl-users.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
@@ -9,7 +10,6 @@ import type { Way } from '../../plan/steps/step-kind.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
 import type { DeniedCommand } from '../../survey/probe-rights.ts';
 
 export interface Facts {

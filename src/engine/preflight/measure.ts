@@ -15,7 +15,7 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
-import { readKeysOf } from '../../transfer/backup/verify.ts';
+import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { Scope as KeyScope } from '../../transfer/live/scope.ts';
 import { earliestClock } from '../../transfer/server-clock.ts';

@@ -3,7 +3,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { losingReplicas, rolesAfter, rolesOf, weakenings } from '../../plan/resilience.ts';
-import { allowMigration } from '../../runtime/temporary-settings.ts';
+import { allowMigration } from '../../steps/temporary-settings.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
 import { surveyNow } from '../../survey/survey.ts';
 import type { Facts, Outlook, Rule, Server } from './facts.ts';

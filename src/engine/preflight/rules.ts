@@ -1,14 +1,14 @@
 /** Lists the rules that every plan must pass before its first change, and applies them. Pure. */
 
+import type { TribEvent } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { RuleResult } from '../../plan/reports.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
 import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
-import { largeKeysRule } from './large-keys.ts';
 import { readableRule } from './readable.ts';
+import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';

@@ -5,21 +5,21 @@ import { findProblems } from '../../cluster/health.ts';
 import { isUp, loadingMasters } from '../../cluster/node-state.ts';
 import { missingFor } from '../../cluster/readiness.ts';
 import { nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type TribEvent, unchanged } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { inTurn } from '../../engine/take-turns.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { type TribEvent, unchanged } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
-import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { librariesOf } from '../../steps/copy-functions.ts';
 import { masterNamed, nodeNamed } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
+import { surveyNewcomer } from './newcomer.ts';
 import { type AddNodeRequest, type Newcomer, planAddNode } from './plan.ts';
 import { planRestOfAddNode, roleOf } from './plan-rest.ts';
-import { surveyNewcomer } from './run-newcomer.ts';
 
 export interface AddNodeOptions extends SeededOptions, WaitForNodesOptions {
   /** Succeed if the node is a member already, and finish adding it if needed. */

@@ -3,11 +3,11 @@
 import { slotsAtTarget } from '../../cli/left-of-plan.ts';
 import type { Output, Preview } from '../../cli/views/output.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 
 const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   'add-node': () => import('../add-node/lines.ts'),

@@ -4,10 +4,15 @@ import { ifFailed } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { mergeViews, withViews } from '../../cluster/merge.ts';
 import { type Topology, viewsOf } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { surveyAfterElections } from '../../engine/elections.ts';
 import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
@@ -15,11 +20,6 @@ import type { Plan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
 import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
-import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 
 export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {

@@ -11,9 +11,13 @@ import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
 import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type Finished, type TribEvent, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import {
   type BackupFile,
@@ -26,10 +30,6 @@ import {
   slotsText,
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Context } from '../../runtime/context.ts';
-import { type Finished, type TribEvent, warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { BackupFolder } from '../../transfer/backup/folder.ts';
 import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 

@@ -6,14 +6,14 @@ import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { hasAddress } from '../../cluster/topology.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isBusy } from '../../protocol/text/server-replies.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
 import {

@@ -6,19 +6,19 @@ import type { Judge } from '../../cluster/judge.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
+import { movingSlots } from '../../context/jobs/moving-slots.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Context } from '../../runtime/context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import { movingSlots } from '../../runtime/jobs/moving-slots.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
-import { confirmedFindings } from './run-findings.ts';
-import { checkGroup } from './run-group.ts';
+import { confirmedFindings } from './confirm.ts';
+import { checkGroup } from './group.ts';
 
-export type LookOptions = SeededOptions;
+export type SurveyClusterOptions = SeededOptions;
 
 export interface CheckOptions extends SeededOptions {
   /** Search for slots with several owners and for misplaced keys. */
@@ -76,7 +76,7 @@ function withStrays(found: readonly Finding[], topology: Topology, facts: SlotFa
 }
 
 /** Surveys a cluster, or a group of Sentinels, without checking it. */
-export function look(options: LookOptions): AsyncGenerator<TribEvent, void> {
+export function surveyCluster(options: SurveyClusterOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* ({ pool }) {
     const topology = await unlessSentinel(survey(pool, options.seeds, { migrations: true }));
     yield topology === undefined

@@ -1,19 +1,19 @@
 /** Creates a cluster from separate nodes. */
 
 import type { Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import { seededRandom } from '../../core/random.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
-import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { surveyEach } from '../../survey/survey.ts';
+import { runCreatePlan } from './execute.ts';
+import { createIfMissing } from './if-missing.ts';
 import { type CreateRequest, castOf, planCreate, refuseTooFew } from './plan.ts';
-import { createIfMissing } from './run-if-missing.ts';
-import { runCreatePlan } from './run-plan.ts';
 
 export interface CreateOptions
   extends OperationOptions,

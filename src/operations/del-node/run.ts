@@ -10,20 +10,20 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type TribEvent, unchanged, warning } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { inTurn } from '../../engine/take-turns.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { type TribEvent, unchanged, warning } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
+import { findForgotten } from './forgotten.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
-import { findForgotten } from './run-absent.ts';
 
 export interface DelNodeOptions extends OperationOptions {
   /** Nodes of the cluster, tried in order; may include the leaving node. */

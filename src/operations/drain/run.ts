@@ -1,12 +1,12 @@
 /** Moves all slots of a master to the others. */
 
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { note } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { note } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import { surveyNow } from '../../survey/survey.ts';

@@ -2,10 +2,10 @@
 
 import { describeState } from '../../cluster/node-state.ts';
 import { type ClusterNode, hasAddress, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { layoutOf } from './plan.ts';
 
 export type ExportOptions = SeededOptions;

@@ -1,17 +1,17 @@
 /** Promotes a replica, or those that a placement of the masters needs. */
 
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
+import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { finishedWithoutMoves, note, type TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
+import { failoverGroup, type GroupFailover } from './group.ts';
+import { planPlacement } from './places.ts';
 import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.ts';
 import type { PlacementRequest } from './plan-places.ts';
-import { failoverGroup, type GroupFailover } from './run-group.ts';
-import { planPlacement } from './run-places.ts';
 
 export interface FailoverOptions extends SeededOptions {
   readonly request: (topology: Topology) => FailoverRequest | PlacementRequest;

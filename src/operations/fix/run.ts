@@ -13,20 +13,20 @@ import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import { type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type Finished, note, type TribEvent, warning } from '../../context/events.ts';
+import {
+  type ExternalMigrations,
+  findExternalMigrations,
+  noMoves,
+} from '../../context/jobs/moves-by-others.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { Context } from '../../runtime/context.ts';
-import { type Finished, note, type TribEvent, warning } from '../../runtime/events.ts';
-import {
-  type ExternalMigrations,
-  findExternalMigrations,
-  noMoves,
-} from '../../runtime/jobs/moves-by-others.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
@@ -34,8 +34,8 @@ import { askUnreadable } from '../../transfer/payload-readers.ts';
 import { type FixRequest, planFix } from './plan.ts';
 import { recoverySteps } from './plan-recovery.ts';
 import { refuseEscalation } from './plan-scope.ts';
-import { refusalNotes } from './run-refusals.ts';
-import { untilRecovered } from './run-settle.ts';
+import { refusalNotes } from './refused-writes.ts';
+import { untilRecovered } from './until-recovered.ts';
 
 export interface FixOptions extends SeededOptions {
   /** Gather misplaced keys of all slots. */

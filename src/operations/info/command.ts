@@ -2,7 +2,7 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { seedsOf } from '../../cli/seeds.ts';
-import { showReport } from '../check/look.ts';
+import { showReport } from '../check/report.ts';
 import { report } from './lines.ts';
 
 export class Info extends TribCommand {

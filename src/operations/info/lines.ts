@@ -4,7 +4,7 @@ import { topologyData } from '../../cli/views/data.ts';
 import { clusterInfoLines } from '../../cli/views/node-lines.ts';
 import { totalKeys } from '../../cluster/copies.ts';
 import { mastersOf } from '../../cluster/topology.ts';
-import { lines, type Report } from '../check/look.ts';
+import { lines, type Report } from '../check/report.ts';
 
 export const report: Report = {
   async text(topology, session) {

@@ -1,8 +1,8 @@
 /** Finds keys in a cluster. Changes nothing. */
 
+import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { locateKey } from '../../survey/key-location.ts';
 import { routerOf } from '../../survey/key-router.ts';
 import { survey } from '../../survey/survey.ts';

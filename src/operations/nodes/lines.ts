@@ -4,7 +4,7 @@ import { groupData } from '../../cli/views/group/data.ts';
 import { groupTable } from '../../cli/views/group/lines.ts';
 import { nodeTable } from '../../cli/views/node-table.ts';
 import { tableLines } from '../../cli/views/table.ts';
-import { lines, migrationLines, type Report } from '../check/look.ts';
+import { lines, migrationLines, type Report } from '../check/report.ts';
 
 export const report: Report = {
   async text(topology, session) {

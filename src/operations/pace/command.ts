@@ -6,12 +6,12 @@ import type { FlagsOf } from '../../cli/flags.ts';
 import { milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
+import { EVENTS_VERSION } from '../../context/events.ts';
+import { describeJob } from '../../context/jobs/job-text.ts';
+import type { PaceChange } from '../../context/jobs/messages.ts';
+import { longestPauseMs, maxKeysPerSecond } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { EVENTS_VERSION } from '../../runtime/events.ts';
-import { describeJob } from '../../runtime/jobs/job-text.ts';
-import type { PaceChange } from '../../runtime/jobs/messages.ts';
-import { longestPauseMs, maxKeysPerSecond } from '../../runtime/jobs/messages.ts';
 import { changePace, type PacedJob } from './run.ts';
 import { paceText } from './text.ts';
 

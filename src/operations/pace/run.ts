@@ -1,9 +1,9 @@
 /** Lists the jobs that run on a cluster and changes their pace. */
 import { answeringMasters } from '../../cluster/slot-facts.ts';
-import type { PaceChange, RunningJob } from '../../runtime/jobs/messages.ts';
-import { askJobs } from '../../runtime/jobs/running-jobs.ts';
-import { openPool } from '../../runtime/open-pool.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
+import type { PaceChange, RunningJob } from '../../context/jobs/messages.ts';
+import { askJobs } from '../../context/jobs/running-jobs.ts';
+import { openPool } from '../../context/open-pool.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { survey } from '../../survey/survey.ts';
 
 export interface PaceOptions extends SeededOptions {

@@ -1,5 +1,5 @@
 /** Describes the pace limits of a job. */
-import type { RunningJob } from '../../runtime/jobs/messages.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
 
 /** "Paused; at most 2000 keys a second, pauses up to 5 ms, at most 15% of a busy master's time" */
 export function paceText({

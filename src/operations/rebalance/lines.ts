@@ -7,6 +7,7 @@ import { cpuText, trafficText } from '../../cli/views/load-text.ts';
 import type { Output, Preview } from '../../cli/views/output.ts';
 import { movedText } from '../../cli/views/plan-lines.ts';
 import { countSlots, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import {
@@ -19,7 +20,6 @@ import {
 import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
 
 export const output: Output<RebalancePlan> = {
   countsMoves: true,

@@ -2,17 +2,17 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { note, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
 import { type BalanceUnit, isLoadUnit, type RebalancePlan } from '../../plan/plan.ts';
-import type { Context } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { note, warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { askMemory } from '../../survey/measure-room.ts';
 import { measureSlots } from '../../survey/measure-slots.ts';
 import { nodeNamed } from '../../survey/named-node.ts';

@@ -2,14 +2,14 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
-import { surveyNewcomer } from '../add-node/run-newcomer.ts';
+import { surveyNewcomer } from '../add-node/newcomer.ts';
 import { planReplaceNode } from './plan.ts';
 
 export interface ReplaceNodeOptions extends SeededOptions {

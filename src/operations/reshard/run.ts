@@ -2,11 +2,11 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import { planReshard, type ReshardRequest } from './plan.ts';
 import { planRange, type RangeRequest } from './plan-range.ts';

@@ -7,10 +7,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Journal } from '../../cli/journal.ts';
 import type { RestartFlags } from '../../cli/restart-flags.ts';
+import type { NodeToRestart, RestartMeans } from '../../context/restarts.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { passwordVariables } from '../../core/password-variables.ts';
-import type { NodeToRestart, RestartMeans } from '../../runtime/restarts.ts';
 import { OutputTail } from './output-tail.ts';
 import { PendingFiles } from './pending-files.ts';
 

@@ -2,11 +2,11 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { NodeToRestart, PendingRestarts } from '../../context/restarts.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import { quoted } from '../../core/shell-words.ts';
-import type { NodeToRestart, PendingRestarts } from '../../runtime/restarts.ts';
 
 const hasPosixShell = process.platform !== 'win32';
 

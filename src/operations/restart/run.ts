@@ -2,12 +2,12 @@
 
 import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/restart-risks.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled } from '../../runtime/settle.ts';
 import { planRestart } from './plan.ts';
 
 export interface RestartOptions extends SeededOptions {

@@ -5,20 +5,20 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
-import type { Context } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
-import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
-import { verifyFiles } from '../../transfer/backup/verify-files.ts';
+import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
 import { clocksOf } from '../../transfer/server-clock.ts';
 import { planRestore } from './plan.ts';
@@ -61,7 +61,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
       const chosen = choice.take(key, file);
       return chosen && holdable?.check(chosen);
     };
-    const files = await verify(listing, partial, check, context);
+    const files = await validate(listing, partial, check, context);
     choice.refuseEmpty();
     holdable?.refuse();
     if (options.functions !== false) holdable?.checkFunctions(files.flatMap(({ functions }) => functions));
@@ -77,14 +77,14 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
   });
 }
 
-function verify(
+function validate(
   listing: Listing,
   partial: boolean,
   check: (key: RdbKey, file: string) => Promise<void> | undefined,
   { clock, emit }: Context,
 ): Promise<FoundFile[]> {
   let reportedMs = 0;
-  return verifyFiles(listing, {
+  return validateFiles(listing, {
     partial,
     check,
     warn: (message) => emit(warning(message)),

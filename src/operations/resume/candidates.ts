@@ -8,7 +8,7 @@ import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
-import { look } from '../check/run.ts';
+import { surveyCluster } from '../check/run.ts';
 
 /** A plan compared with the current cluster. */
 export interface Candidate extends Unfinished {
@@ -72,7 +72,7 @@ function addressesIn(plan: Plan): Address[] {
 }
 
 async function topologyOf(seeds: readonly Address[], { connection }: Session): Promise<Topology | undefined> {
-  for await (const event of look({ seeds, ...connection })) {
+  for await (const event of surveyCluster({ seeds, ...connection })) {
     if (event.type === 'surveyed') return event.topology;
   }
   return undefined;

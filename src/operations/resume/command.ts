@@ -12,11 +12,11 @@ import { seedsOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
+import { roughly } from '../../context/jobs/job-text.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { roughly } from '../../runtime/jobs/job-text.ts';
 import { applyPlan } from '../apply/command.ts';
 import { besideTheirClusters, type Candidate, isDone, ofCluster } from './candidates.ts';
 

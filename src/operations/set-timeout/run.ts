@@ -1,11 +1,11 @@
 /** Sets the node timeout of all nodes. */
 
+import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { notSaved } from '../../steps/set-node-timeout.ts';
 import { survey } from '../../survey/survey.ts';
 import { planSetTimeout } from './plan.ts';

@@ -5,11 +5,11 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
-import { EVENTS_VERSION } from '../../runtime/events.ts';
-import { lines, showReport } from '../check/look.ts';
+import { EVENTS_VERSION } from '../../context/events.ts';
+import { lines, showReport } from '../check/report.ts';
 import { heatData, heatLines } from './heat-map.ts';
 import { report } from './lines.ts';
-import { slotHeat } from './run-heat.ts';
+import { slotHeat } from './run.ts';
 
 export class Slots extends TribCommand {
   static override group = { name: 'inspect', position: 5 } as const;

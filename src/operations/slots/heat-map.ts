@@ -7,7 +7,7 @@ import { nameOfNode, slotOwners } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { SlotLoad } from '../../survey/slot-load.ts';
-import type { SlotHeat } from './run-heat.ts';
+import type { SlotHeat } from './run.ts';
 
 const levels = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 const idle = '·';

@@ -4,7 +4,7 @@ import { slotMapLines } from '../../cli/views/slot-map.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { mastersOf, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
-import { lines, migrationLines, type Report } from '../check/look.ts';
+import { lines, migrationLines, type Report } from '../check/report.ts';
 
 export const report: Report = {
   text: (topology, { paint }) => lines(slotMapLines(topology, paint)) + migrationLines(topology),

@@ -10,10 +10,10 @@ import { Runner } from '../../cli/runner.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { type GivenSource, scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
 import { shellWord } from '../../core/shell-words.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { warning } from '../../runtime/events.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';
 

@@ -2,21 +2,21 @@
 
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
+import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
-import { type Finished, finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
-import { surveySettled, untilJoined } from '../../runtime/settle.ts';
 import { releaseCutovers } from '../../steps/sync-keys/checkpoint.ts';
 import { type SourceAddress, withEnds } from '../../steps/sync-keys/ends.ts';
 import { releaseNodes } from '../../steps/sync-keys/release.ts';
 import { Scope } from '../../transfer/live/scope.ts';
-import { planSync, type SyncOptions } from './run-planning.ts';
+import { planSync, type SyncOptions } from './prepare.ts';
 
 export type { SyncOptions };
 

@@ -3,24 +3,24 @@
 import type { Layout } from '../../cluster/layout.ts';
 import { mergeViews } from '../../cluster/merge.ts';
 import { type ClusterNode, type Topology, viewsOf } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { type CreatePlan, defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import type { Comparison } from '../../plan/reports.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { finishedWithoutMoves, type TribEvent } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
-import { type WaitForNodesOptions, waitForNodes } from '../../runtime/wait-for-nodes.ts';
+import { runCreatePlan } from '../create/execute.ts';
+import { createIfMissing } from '../create/if-missing.ts';
 import { type Cast, type CreateRequest, planCreateAs, weightedCast } from '../create/plan.ts';
 import { mayPromote } from '../create/run.ts';
-import { createIfMissing } from '../create/run-if-missing.ts';
-import { runCreatePlan } from '../create/run-plan.ts';
 import { planApplyLayout } from './plan.ts';
 import { compareLayout } from './plan-differences.ts';
 import { type Found, type Roster, rosterOf } from './plan-roster.ts';
-import { surveyLayout } from './run-survey.ts';
+import { surveyLayout } from './survey.ts';
 
 export interface LayoutOptions extends OperationOptions {
   readonly layout: Layout;

@@ -20,8 +20,8 @@ import type { RunningNode, Up } from '../../local/start.ts';
 import { defaultDir, engineName, ensureDir, type LocalCluster } from '../../local/state.ts';
 import { stepStarted } from '../create/lines.ts';
 import { downText, localClusterData, upText } from './lines.ts';
+import { clusterToContinue } from './restart.ts';
 import { type UpRequest, up } from './run.ts';
-import { clusterToContinue } from './run-again.ts';
 import type { UpSummary } from './summary.ts';
 
 export interface UpSettings extends Omit<UpRequest, 'dir' | 'ownsDir' | 'credentials'> {

@@ -4,6 +4,9 @@
  */
 
 import { join } from 'node:path';
+import type { Finished, TribEvent } from '../../context/events.ts';
+import { note } from '../../context/events.ts';
+import type { OperationOptions } from '../../context/options.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
@@ -22,18 +25,15 @@ import {
   writeState,
 } from '../../local/state.ts';
 import { makeTlsFiles, readTls, requireNoTlsFolder, testTls, tlsFilesOf } from '../../local/tls.ts';
-import type { Finished, TribEvent } from '../../runtime/events.ts';
-import { note } from '../../runtime/events.ts';
-import type { OperationOptions } from '../../runtime/options.ts';
 import { create } from '../create/run.ts';
+import { MASTER_NAME, startGroup, untilGroupReady } from './group.ts';
 import {
   type ClusterRequest,
   clusterToContinue,
   persistenceDirectives,
   restartCluster,
   untilServing,
-} from './run-again.ts';
-import { MASTER_NAME, startGroup, untilGroupReady } from './run-group.ts';
+} from './restart.ts';
 
 export interface UpRequest extends ClusterRequest {
   readonly masters: number;

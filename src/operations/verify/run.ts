@@ -1,5 +1,8 @@
 /** Compares the keys and functions of a cluster with those of another cluster, a server or a backup. Only reads. */
 
+import type { Context } from '../../context/context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Selection } from '../../core/selection.ts';
@@ -7,9 +10,6 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { finishedWithoutMoves, type TribEvent, warning } from '../../runtime/events.ts';
-import type { SeededOptions } from '../../runtime/options.ts';
 import { type Ends, openDataSet, withEnds } from '../../steps/sync-keys/ends.ts';
 import {
   compareLibraries,
@@ -19,14 +19,14 @@ import {
 } from '../../steps/sync-keys/functions.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
-import { verifyFiles } from '../../transfer/backup/verify-files.ts';
+import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
 import { Scope } from '../../transfer/live/scope.ts';
-import { compareBackup } from './run-backup.ts';
-import { Findings } from './run-findings.ts';
-import { compareLive } from './run-live.ts';
-import { Reading } from './run-reading.ts';
+import { compareBackup } from './compare-backup.ts';
+import { compareLive } from './compare-live.ts';
+import { Findings } from './findings.ts';
+import { Reading } from './reading.ts';
 
 export interface VerifyOptions extends SeededOptions, Selection {
   /** Nodes of a cluster, a server or Sentinels; or the folder of a backup. */
@@ -109,7 +109,7 @@ async function withBackup(dir: string, findings: Findings, context: Context & Ve
   const choice = new Choice(context);
   const ends = { target: await openDataSet(context.seeds, context), scope: choice.scope };
   try {
-    const files = await verifyFiles(listing, {
+    const files = await validateFiles(listing, {
       partial,
       warn: (message) => warnOf([message], context),
       check: (key, file) => void choice.take(key, file),

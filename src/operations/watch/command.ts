@@ -10,9 +10,9 @@ import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
 import { eventLine, stateLine } from './json-line.ts';
 import { showLive } from './live.ts';
-import type { LoggedEvent } from './run/changes.ts';
-import type { WatchState } from './run/state.ts';
-import { watch } from './run/watch.ts';
+import { watch } from './run.ts';
+import type { LoggedEvent } from './sampling/changes.ts';
+import type { WatchState } from './sampling/state.ts';
 
 export class Watch extends TribCommand {
   static override group = { name: 'inspect', position: 2 } as const;

@@ -6,7 +6,7 @@
 import type { Paint } from '../../cli/style.ts';
 import { signsFor, slotCells } from '../../cli/views/slot-map.ts';
 import { nodeHead, nodeLines } from './node-rows.ts';
-import type { WatchState } from './run/state.ts';
+import type { WatchState } from './sampling/state.ts';
 import {
   eventLines,
   headLine,

@@ -1,12 +1,12 @@
 /** Formats the state of a watch as one JSON object. docs/watching.md lists the fields. */
 import { groupData } from '../../cli/views/group/data.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { EVENTS_VERSION } from '../../context/events.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
-import { EVENTS_VERSION } from '../../runtime/events.ts';
 import type { Group } from '../../sentinel/group.ts';
-import type { LoggedEvent } from './run/changes.ts';
-import type { NodeState } from './run/node-states.ts';
-import type { WatchState } from './run/state.ts';
+import type { LoggedEvent } from './sampling/changes.ts';
+import type { NodeState } from './sampling/node-states.ts';
+import type { WatchState } from './sampling/state.ts';
 
 /** `events` are those since the previous line. Without a line break. */
 export function stateLine(state: WatchState, events: readonly LoggedEvent[]): string {

@@ -2,7 +2,7 @@
 import type { Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
-import type { WatchState } from './run/state.ts';
+import type { WatchState } from './sampling/state.ts';
 import { Screen } from './screen.ts';
 
 /** Matches one key: an escape sequence or a character. */

@@ -3,8 +3,8 @@
 import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { NodeState } from './run/node-states.ts';
-import type { WatchState } from './run/state.ts';
+import type { NodeState } from './sampling/node-states.ts';
+import type { WatchState } from './sampling/state.ts';
 import { type Line, type Piece, padEnd, padStart, short, shortAddress } from './text.ts';
 
 interface Column {

@@ -6,12 +6,12 @@ import { markColours } from '../../cli/views/marks.ts';
 import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
-import type { RunningJob } from '../../runtime/jobs/messages.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
-import type { MoveState } from './run/moves.ts';
-import type { WatchState } from './run/state.ts';
+import type { MoveState } from './sampling/moves.ts';
+import type { WatchState } from './sampling/state.ts';
 import {
   duration,
   type Line,

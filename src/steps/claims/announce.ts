@@ -1,14 +1,14 @@
 /** Waits until nodes know the owner of slots, and notifies those that the cluster bus does not reach. */
 
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { AnnounceSlots, NodeRef } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
+import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
 import { introduce } from '../meet/run.ts';
 
 /** How long to wait for the cluster bus before a MEET speeds it up, and before SETSLOT notifies the node. */
@@ -103,7 +103,7 @@ class Announcement {
     const ignored = new Set(own.importing.map(({ slot }) => slot));
     const toNotify = isLate ? unknown : unknown.filter((slot) => ignored.has(slot));
     if (toNotify.length === 0) return 'waits';
-    await demandAll(this.#client, setSlots(toNotify, 'NODE', this.#owner.id));
+    await sendAll(this.#client, setSlots(toNotify, 'NODE', this.#owner.id));
     return 'notified';
   }
 }

@@ -8,6 +8,7 @@
 
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { type StepContext, waitFor } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { DropClaim, NodeRef, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -15,9 +16,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
-import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
+import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
 
 /**
  * Takes the slots with an epoch that wins. The last slot is taken like an imported one, which makes the node
@@ -30,7 +30,7 @@ export async function takeSlots(
   const { pool } = context;
   const client = pool.at(node);
   const lines = await fetchNodes(client);
-  const own = demandMaster(lines, client);
+  const own = requireMaster(lines, client);
   const owned = SlotSet.fromRanges(own.slots);
   const goneTo = target === undefined ? [] : ((await fetchOwnNode(pool.at(target)))?.slots ?? []);
   const gone = SlotSet.fromRanges(goneTo);
@@ -40,7 +40,7 @@ export async function takeSlots(
   const importing = setSlots(missing, 'IMPORTING', node.id);
   // Otherwise the target imports first, so that no client is redirected there in vain.
   const importsLast = taker !== undefined && (await mayTakeUnclaimed(taker));
-  if (taker !== undefined && !importsLast) await demandAll(taker, importing);
+  if (taker !== undefined && !importsLast) await sendAll(taker, importing);
   const bound = new SlotSet(
     lines.filter(({ id }) => id !== own.id).flatMap((line) => [...SlotSet.fromRanges(line.slots)]),
   );
@@ -48,7 +48,7 @@ export async function takeSlots(
   const other = lines.find((line) => isMaster(line) && line.id !== own.id);
   const last = missing[missing.length - 1] as number;
   const rest = other === undefined ? missing : missing.slice(0, -1);
-  await demandAll(client, [
+  await sendAll(client, [
     ['CLUSTER', 'BUMPEPOCH'],
     ...(toUnbind.length === 0 ? [] : [['CLUSTER', 'DELSLOTS', ...toUnbind]]),
     ...(rest.length === 0 ? [] : [['CLUSTER', 'ADDSLOTS', ...rest]]),
@@ -62,7 +62,7 @@ export async function takeSlots(
     await untilClaimed(taker, node, missing, context);
     // Each node has its own connection to the other. A packet without the claim may arrive on one after the claim on the other.
     await Promise.all([untilPonged(taker, node.id, context), untilPonged(client, target.id, context)]);
-    await demandAll(taker, importing);
+    await sendAll(taker, importing);
   }
   return 'done';
 }
@@ -117,8 +117,8 @@ export async function dropClaim(
 ): Promise<'done' | 'already'> {
   const [loser, winner] = [pool.at(node), pool.at(owner)];
   const lines = await fetchNodes(loser);
-  const own = demandMaster(lines, loser);
-  const kept = SlotSet.fromRanges(demandMaster(await fetchNodes(winner), winner).slots);
+  const own = requireMaster(lines, loser);
+  const kept = SlotSet.fromRanges(requireMaster(await fetchNodes(winner), winner).slots);
   const claimed = SlotSet.fromRanges(own.slots);
   const both = [...SlotSet.fromRanges(slots)].filter((slot) => claimed.has(slot) && kept.has(slot));
   if (both.length === 0) return 'already';
@@ -129,10 +129,10 @@ export async function dropClaim(
       { hint: 'All nodes must know each other. To find those that do not, use trib check.' },
     );
   }
-  if (opens) await demandAll(winner, setSlots(both, 'MIGRATING', node.id));
+  if (opens) await sendAll(winner, setSlots(both, 'MIGRATING', node.id));
   const imports = opens || !(await mayTakeUnclaimed(loser));
   // Slot by slot, so that none stays unassigned for long.
-  await demandAll(
+  await sendAll(
     loser,
     both.flatMap((slot): Command[] => [
       ['CLUSTER', 'DELSLOTS', slot],
@@ -143,7 +143,7 @@ export async function dropClaim(
   return 'done';
 }
 
-function demandMaster(lines: readonly NodeLine[], { address }: NodeClient): NodeLine {
+function requireMaster(lines: readonly NodeLine[], { address }: NodeClient): NodeLine {
   const own = ownLineOf(lines);
   if (isMaster(own)) return own;
   throw new TribError('unsafe', `${formatAddress(address)} is no longer a master.`, {

@@ -5,10 +5,10 @@
  */
 
 import type { Peer } from '../../client/peer.ts';
+import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { Interrupted } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type StepContext, stillWaiting } from '../../runtime/context.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 
 /** The delay is the node timeout, within these limits. */

@@ -6,6 +6,7 @@
 import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
+import { joinLimits, type StepContext, waitFor } from '../../context/context.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -13,9 +14,8 @@ import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { isLoading, isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
-import { askLoadedNode } from '../../runtime/ask-loaded.ts';
-import { joinLimits, type StepContext, waitFor } from '../../runtime/context.ts';
 import { askNode, tryAskNodes } from '../../survey/ask-node.ts';
+import { askLoadedNode } from '../ask-loaded.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';

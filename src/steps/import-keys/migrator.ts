@@ -7,6 +7,7 @@
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
+import type { StepContext } from '../../context/context.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -17,13 +18,11 @@ import {
   isUnreadablePayload,
   isUnreadableVersion,
 } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
-import type { SizeGuard, StayingKey } from '../../transfer/migrate/large-keys.ts';
 import {
   cannotSend,
   judgeMigrate,
@@ -32,6 +31,7 @@ import {
   type Verdict,
 } from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
+import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
 import { tryRefresh } from '../../transfer/write/try-refresh.ts';
 import type { Batch } from './key-queue.ts';
@@ -217,7 +217,7 @@ export class Migrator {
     }
     const portion = { ...batch, keys: now };
     // A key that has gone cannot try the route, and needs none.
-    if (this.#route === undefined && (await source.demand(['EXISTS', ...now.slice(0, 1)])) === 0)
+    if (this.#route === undefined && (await source.callOrFail(['EXISTS', ...now.slice(0, 1)])) === 0)
       return keys.slice(1);
     this.#route ??= this.#tryRoute(source, { ...batch, keys: now.slice(0, 1) }).catch((error: unknown) => {
       if (isTemporary(error)) this.#route = undefined;
@@ -250,7 +250,7 @@ export class Migrator {
     if (verdict === 'moved') this.#tried = keys[0];
     if (verdict !== 'gone' && arrived === 1) return;
     // The key has expired or its slot is moving, so it shows nothing.
-    if (verdict === 'gone' || arrived !== 0 || (await source.demand(exists)) === 0)
+    if (verdict === 'gone' || arrived !== 0 || (await source.callOrFail(exists)) === 0)
       throw new TemporaryError('the key with which trib tried the route has gone');
     const where = formatAddress(this.#router.announced(target) ?? target.address);
     const key = keyName({ key: keys[0] ?? Buffer.alloc(0), database });
@@ -268,11 +268,11 @@ export class Migrator {
     const { target, database, keys } = batch;
     if (!this.#copy && !this.#hasTransactions) {
       // If MULTI were refused, the deletion behind it would run whatever clients have written.
-      await source.demandAll([['MULTI'], ['EXEC']]);
+      await source.callAllOrFail([['MULTI'], ['EXEC']]);
       this.#hasTransactions = true;
     }
     const connection = await source.connect();
-    if (!this.#copy) await source.demand(['WATCH', ...keys]);
+    if (!this.#copy) await source.callOrFail(['WATCH', ...keys]);
     const ends = { source, target: this.#context.pool.at(target).in(swapDatabase(database, this.#fromDb)) };
     const own = [...commandsOfReading, 'WATCH', 'UNWATCH', this.#deletion];
     for (const end of [source, ends.target]) this.#context.pace?.throttle.noteOwn(end, own);
@@ -318,7 +318,7 @@ export class Migrator {
   /** Deletes watched keys, unless they changed after the comparison. Ends the watch. */
   async #remove(source: NodeClient, keys: readonly Buffer[]): Promise<void> {
     if (keys.length === 0) {
-      await source.demand(['UNWATCH']);
+      await source.callOrFail(['UNWATCH']);
       return;
     }
     const replies = await source.pipeline([['MULTI'], [this.#deletion, ...keys], ['EXEC']]);

@@ -5,18 +5,18 @@
  */
 
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { DatabaseKeys } from '../../protocol/text/info.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { type KeyRouter, openRouter } from '../../survey/key-router.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
-import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
+import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
+import { untilReplicated } from '../until-target-serves.ts';
 import { KeyQueue } from './key-queue.ts';
 import { type KeysMigrated, keyName, type LeftKey, Migrator } from './migrator.ts';
 import { isInDoubt } from './route.ts';
@@ -107,7 +107,7 @@ async function listKeys(
   let cursor = '0';
   do {
     await pace?.throttle.giveWay(client, signal, ['SCAN']);
-    const reply = await client.demand(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
+    const reply = await client.callOrFail(['SCAN', cursor, 'COUNT', scanCount], { repeatable: true });
     const [next, found] = Array.isArray(reply) ? reply : [];
     cursor = String(next ?? '0');
     for (const key of Array.isArray(found) ? found.filter(Buffer.isBuffer) : []) {

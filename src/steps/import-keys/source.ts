@@ -2,11 +2,11 @@
 
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
+import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, type InfoFields, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { findServer } from '../../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
@@ -70,7 +70,7 @@ export async function refuseReplica(pool: ClientPool, source: Peer): Promise<voi
 
 export async function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
   return parseInfo(
-    String(await pool.at(source).demand(['INFO'], { repeatable: true }).catch(withPasswordHint)),
+    String(await pool.at(source).callOrFail(['INFO'], { repeatable: true }).catch(withPasswordHint)),
   );
 }
 

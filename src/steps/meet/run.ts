@@ -5,11 +5,11 @@
 
 import type { Command } from '../../client/command.ts';
 import { OtherServer } from '../../client/proof.ts';
+import type { StepContext } from '../../context/context.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
 import type { Meet, NodeRef } from '../../plan/plan.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { ipsOf } from '../../survey/addresses.ts';
 import { addressForPeers } from '../../survey/peer-address.ts';
 
@@ -36,7 +36,7 @@ export async function introduce(
   for (const [node, other] of pairs) getOrAdd(byNode, node, () => []).push(await meetCommand(other, context));
   await Promise.all(
     [...byNode].map(([node, commands]) =>
-      Promise.all(commands.map((command) => context.pool.at(node).demand(command, { repeatable: true }))),
+      Promise.all(commands.map((command) => context.pool.at(node).callOrFail(command, { repeatable: true }))),
     ),
   );
 }

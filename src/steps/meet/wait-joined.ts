@@ -4,12 +4,12 @@
  */
 import { isIP } from 'node:net';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
+import { type StepContext, waitFor } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { askNode } from '../../survey/ask-node.ts';
 import { introduceSome } from './run.ts';
 

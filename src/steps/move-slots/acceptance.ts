@@ -25,7 +25,7 @@ export async function refuseUnacceptable(ends: Ends, slots: readonly number[]): 
   if (sourceVersion === targetVersion) return;
   for (const database of databases) {
     const source = ends.source.in(database);
-    const [key] = keysIn(await source.demand(listKeys(slot, 1), { repeatable: true }));
+    const [key] = keysIn(await source.callOrFail(listKeys(slot, 1), { repeatable: true }));
     if (key === undefined) continue;
     // Without DUMP, the comparison of the preflight has to do.
     const [payload] = await source.pipeline([['DUMP', key]], { repeatable: true });

@@ -5,6 +5,7 @@
 
 import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -19,7 +20,6 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { type StepContext, uninterruptible, waitFor } from '../../runtime/context.ts';
 import { fetchNodes } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
@@ -190,7 +190,7 @@ export class AtomicMover {
   }
 
   async #askProgress(started: SlotMigration, keys: number): Promise<SlotMigration> {
-    const asking = this.#starter.demandAll([this.#list, ['INFO', 'persistence']], { repeatable: true });
+    const asking = this.#starter.callAllOrFail([this.#list, ['INFO', 'persistence']], { repeatable: true });
     const [list, persistence] = (await unlessLoading(asking)) ?? [[]];
     const migration = this.#ownOf(list).find(({ id }) => id === started.id);
     if (migration === undefined) {

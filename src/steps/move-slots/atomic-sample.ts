@@ -4,9 +4,9 @@
  */
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
+import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { type SpotCheck, sampleSize } from '../../runtime/guards/spot-check.ts';
 import { askPresence, type SeenKey, unseen } from '../../survey/key-presence.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import type { Ends } from './ends.ts';

@@ -6,6 +6,8 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import { type StepContext, waitFor } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -19,8 +21,6 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { type StepContext, waitFor } from '../../runtime/context.ts';
-import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import type { Ends } from './ends.ts';
 
@@ -35,7 +35,7 @@ export async function taskOf(client: NodeClient): Promise<SlotMigration | undefi
 
 /** Returns false if the task had ended. */
 export async function cancelTask(client: NodeClient, id: string): Promise<boolean> {
-  return (await client.demand(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', id], { repeatable: true })) === 1;
+  return (await client.callOrFail(['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', id], { repeatable: true })) === 1;
 }
 
 /**
@@ -91,7 +91,7 @@ async function hasLostTarget(client: NodeClient, { targetId }: SlotMigration): P
 /** Waits as long as the node makes progress. */
 async function untilTrimmed(client: NodeClient, context: StepContext): Promise<void> {
   const ask = async (): Promise<number | undefined> =>
-    keysToTrim(parseInfo(String(await client.demand(['CLUSTER', 'INFO'], { repeatable: true }))));
+    keysToTrim(parseInfo(String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true }))));
   let left = await ask();
   if (left === undefined) return;
   const node = formatAddress(client.address);

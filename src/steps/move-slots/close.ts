@@ -5,13 +5,13 @@
 
 import type { Command, Reply } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { StepContext } from '../../context/context.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../../protocol/text/nodes.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { clusterNodes, fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { emptinessCommands, keysLeft } from '../../survey/slot-keys.ts';
 import { introduce } from '../meet/run.ts';

@@ -8,6 +8,8 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import { joinLimits, type StepContext } from '../../context/context.ts';
+import { Conflict } from '../../context/jobs/conflict.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { MoveSlots, Shard } from '../../plan/plan.ts';
@@ -15,8 +17,6 @@ import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.t
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { Conflict } from '../../runtime/conflict.ts';
-import { joinLimits, type StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { targetForSource } from '../../transfer/migrate/target-for-source.ts';
 import { takeUnclaimed } from '../../transfer/slot-commands.ts';

@@ -2,12 +2,13 @@
  * Watches a target whose atomic import drops the writes that it refuses, and takes the slots anyway. The server counts
  * each of them in unexpected_error_replies.
  */
+
+import { KeysDropped } from '../../context/guards/stops.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { needsReplicasToWrite, versionOf } from '../../protocol/text/server-replies.ts';
-import { KeysDropped } from '../../runtime/guards/stops.ts';
 import { type AtomicMigrationFailed, migrationFailure } from './atomic-failure.ts';
 import type { Ends } from './ends.ts';
 
@@ -57,7 +58,7 @@ export class ImportErrors {
   }
 
   async #ask(): Promise<InfoFields> {
-    const reply = await this.#ends.target.demand(['INFO', 'stats', 'replication'], { repeatable: true });
+    const reply = await this.#ends.target.callOrFail(['INFO', 'stats', 'replication'], { repeatable: true });
     const info = parseInfo(String(reply));
     const count = infoNumber(info, 'unexpected_error_replies') ?? 0;
     // CONFIG RESETSTAT sets the counter back.

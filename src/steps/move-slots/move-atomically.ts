@@ -6,6 +6,8 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { StepContext } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { retry } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -14,8 +16,6 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { note } from '../../runtime/events.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import { type Dialect, dialects } from './atomic-dialects.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
@@ -126,7 +126,7 @@ export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepCon
 }
 
 async function askSizes(source: NodeClient): Promise<{ dataBytes: number; bytesOfKey: number }> {
-  const [memory, keyspace] = await source.demandAll(
+  const [memory, keyspace] = await source.callAllOrFail(
     [
       ['INFO', 'memory'],
       ['INFO', 'keyspace'],

@@ -4,14 +4,14 @@
  * gossip.
  */
 
+import type { StepContext } from '../../context/context.ts';
+import { uninterruptible } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { uninterruptible } from '../../runtime/context.ts';
 import { databasesOf } from '../../survey/databases.ts';
 import { countKeys, keysIn, listKeys } from '../../survey/slot-keys.ts';
-import { SizeGuard } from '../../transfer/migrate/large-keys.ts';
+import { SizeGuard } from '../../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../../transfer/migrate/slot-drainer.ts';
 import type { SlotKeys } from '../../transfer/stuck-slot.ts';
 import { refuseUnacceptable } from './acceptance.ts';
@@ -115,7 +115,7 @@ async function refuseBigKeys(ends: Ends, slots: readonly CountedSlot[], context:
     const client = ends.source.in(database);
     for (const { slot, keys: count } of slots) {
       if (count === 0) continue;
-      const listed = await client.demand(listKeys(slot, count), { repeatable: true });
+      const listed = await client.callOrFail(listKeys(slot, count), { repeatable: true });
       const big = await guard.tooBig(keysIn(listed), database);
       if (big.length > 0) found.push({ slot, database, keys: big });
     }

@@ -21,6 +21,7 @@
 import type { NodeClient } from '../../client/node-client.ts';
 import { peerOfLine } from '../../client/peer.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -28,9 +29,8 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
-import { demandAll, demandAtOnce, setSlots, setStable } from '../../transfer/slot-commands.ts';
+import { sendAll, sendAtomically, setSlots, setStable } from '../../transfer/slot-commands.ts';
 import type { Ends } from './ends.ts';
 
 /** A packet follows within a tenth of a second after CLUSTER MEET; repeat the command in case one was lost. */
@@ -112,8 +112,8 @@ export async function clearStaleBits(
 ): Promise<void> {
   const own = owner.id === step.target.id;
   // The target must not win the slot.
-  if (own && ownerHigher) await source.demand(['CLUSTER', 'BUMPEPOCH']);
-  await demandAtOnce(target, [
+  if (own && ownerHigher) await source.callOrFail(['CLUSTER', 'BUMPEPOCH']);
+  await sendAtomically(target, [
     ...setSlots([slot], 'NODE', owner.id),
     ...(own ? setSlots([slot], 'MIGRATING', step.source.id) : []),
   ]);
@@ -130,8 +130,8 @@ export async function clearStaleBits(
     return SlotSet.fromRanges(sourceSeen?.slots ?? []).has(slot);
   };
   const returned = await poll(hasReturned, { clock, timeoutMs: packetTimeoutMs, pauseMs });
-  if (!returned) await demandAll(target, setSlots([slot], 'NODE', step.source.id));
-  if (own) await demandAll(target, setStable([slot]));
+  if (!returned) await sendAll(target, setSlots([slot], 'NODE', step.source.id));
+  if (own) await sendAll(target, setStable([slot]));
   if (returned) return;
   const [from, to] = [source, target].map(({ address }) => formatAddress(address));
   throw new TribError('unsafe', `${to} receives nothing from ${from} on the cluster bus.`, {

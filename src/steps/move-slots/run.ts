@@ -4,19 +4,19 @@
  */
 
 import { ConnectionLost } from '../../client/command.ts';
+import type { StepContext } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { KeysDropped } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { KeysDropped } from '../../runtime/guards/stops.ts';
-import { untilTargetServes } from '../../runtime/guards/until-ready.ts';
-import { presenceOf } from '../../runtime/temporary-settings.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { KeysDiffer } from '../../transfer/keys-differ.ts';
-import { demandAll, setSlots } from '../../transfer/slot-commands.ts';
+import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
 import { KeysStay } from '../../transfer/stuck-slot.ts';
+import { presenceOf } from '../temporary-settings.ts';
+import { untilTargetServes } from '../until-target-serves.ts';
 import { AtomicMigrationFailed } from './atomic-failure.ts';
 import { clearEarlierTasks } from './atomic-tasks.ts';
 import { Closer } from './close.ts';
@@ -119,7 +119,7 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     // If a slot's owner has failed, the target considers the whole cluster down.
     if (stages.seenElsewhere.length > 0)
-      await demandAll(ends.target, setSlots(stages.seenElsewhere, 'NODE', step.source.id));
+      await sendAll(ends.target, setSlots(stages.seenElsewhere, 'NODE', step.source.id));
     // A failover drops open states. Setting them again makes keys on the target reachable.
     if (stages.halfOpen.length > 0) await openSlots(ends, stages.halfOpen, []);
     ({ cleared } = await beginClearing(ends, step, context));

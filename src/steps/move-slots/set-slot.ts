@@ -22,6 +22,7 @@ import {
 } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import type { StepContext } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
@@ -34,12 +35,11 @@ import {
   replicatesSetSlot,
   versionOf,
 } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
 import {
-  demandAtOnce,
   lacksReplicas,
   refuseAny,
+  sendAtomically,
   sendSetSlots,
   sendUntilReplicated,
   setSlots,
@@ -100,7 +100,7 @@ export async function giveToTarget(
     const between = index > 0 && index < slots.length - 1;
     return between ? [['CLUSTER', 'SETSLOT', slot, 'STABLE'], take] : [take];
   });
-  await demandAtOnce(target, commands, taking);
+  await sendAtomically(target, commands, taking);
 }
 
 /**

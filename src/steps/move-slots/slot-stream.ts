@@ -3,7 +3,7 @@
  * commands, and closes drained slots in batches. Every opened slot is finished.
  */
 import { ReplyError } from '../../client/command.ts';
-import type { StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../context/context.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { OpenedKeys, SlotDrainer, SmallSlot } from '../../transfer/migrate/slot-drainer.ts';

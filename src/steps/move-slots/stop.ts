@@ -1,16 +1,16 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
 import { ifFailed, ReplyError } from '../../client/command.ts';
+import type { StepContext } from '../../context/context.ts';
+import { ReplicasBehind } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { ReplicasBehind } from '../../runtime/guards/stops.ts';
 import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
-import { demandAll, SetSlotNotReplicated, setSlots, setStable } from '../../transfer/slot-commands.ts';
+import { SetSlotNotReplicated, sendAll, setSlots, setStable } from '../../transfer/slot-commands.ts';
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
@@ -31,7 +31,7 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
   const [giver, taker, info] = await Promise.all([
     fetchOwnNode(source),
     fetchOwnNode(target),
-    target.demand(['INFO', 'server']),
+    target.callOrFail(['INFO', 'server']),
   ]);
   if (!isMaster(giver) || !isMaster(taker)) return [];
   const [planned, owned] = [SlotSet.fromRanges(step.slots), SlotSet.fromRanges(giver.slots)];
@@ -56,11 +56,11 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
   // The target closes first and is counted again, since a redirected client may create a key there until then.
   const closed = await emptyOf(open);
   // Redis 8.8 does not count the keys of a closed slot, and Valkey closes it only later: count before and after.
-  const replies = await target.demandAll(
+  const replies = await target.callAllOrFail(
     closed.flatMap((slot) => [['CLUSTER', 'COUNTKEYSINSLOT', slot], ...setStable([slot])]),
   );
   const empty = await emptyOf(closed.filter((_, index) => replies[2 * index] === 0));
-  await demandAll(
+  await sendAll(
     target,
     setSlots(
       closed.filter((slot) => !empty.includes(slot)),
@@ -68,6 +68,6 @@ async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepC
       step.source.id,
     ),
   );
-  await demandAll(source, setStable(empty));
+  await sendAll(source, setStable(empty));
   return [...open.filter((slot) => !empty.includes(slot)), ...stillOpen].sort((a, b) => a - b);
 }

@@ -10,13 +10,13 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
+import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { defaultRestartTimeoutMs, type Restarts } from '../../context/restarts.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
-import { defaultRestartTimeoutMs, type Restarts } from '../../runtime/restarts.ts';
 import { survey } from '../../survey/survey.ts';
 
 /** Additional pause between two surveys, so that waiting does not load a large cluster. */

@@ -3,11 +3,11 @@
 import { whyUnsteady } from '../../cluster/restart-risks.ts';
 import { isElectable } from '../../cluster/spread.ts';
 import { type ClusterNode, nameOfId, nameOfNode, nodeById, replicasOf } from '../../cluster/topology.ts';
+import type { StepContext } from '../../context/context.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Failover } from '../../plan/steps/failover.ts';
 import type { FailBack } from '../../plan/steps/restart.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { failover } from '../failover/run.ts';
 import { type Observer, observing } from './observer.ts';
 

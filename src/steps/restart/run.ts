@@ -19,12 +19,12 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
+import type { StepContext } from '../../context/context.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
 import { type Restart, restartedNode } from '../../plan/steps/restart.ts';
 import { nameOfServer } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { type Observer, observing } from './observer.ts';
 import { handOver, whyUnfit } from './roles.ts';
 import { save } from './save.ts';

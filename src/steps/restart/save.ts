@@ -1,9 +1,9 @@
 /** Saves the data of a master without replicas before its restart, in case it gets no time to save when it ends. */
 
 import { ReplyError } from '../../client/command.ts';
+import { joinLimits } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
-import { joinLimits } from '../../runtime/context.ts';
 import type { Observer } from './observer.ts';
 
 /** Throws a TribError if the save fails. */

@@ -1,10 +1,11 @@
 /** Loads the function libraries of a backup into every master that lacks them. */
+
+import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { LoadFunctions } from '../../plan/steps/restore-files.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { readItems, refuseChanged } from '../../transfer/backup/verify.ts';
+import { readItems, refuseChanged } from '../../transfer/backup/validate.ts';
 import { librariesOf } from '../copy-functions.ts';
 
 /** Throws a TribError ("unsafe") before anything is loaded if a master has another library of the same name. */
@@ -41,7 +42,7 @@ export async function loadFunctions(
   await Promise.all(
     clients.map(async (client, index) => {
       for (const [, code] of missing[index] ?? [])
-        await client.demand(['FUNCTION', 'LOAD', 'REPLACE', Buffer.from(code, 'latin1')], {
+        await client.callOrFail(['FUNCTION', 'LOAD', 'REPLACE', Buffer.from(code, 'latin1')], {
           repeatable: true,
         });
     }),

@@ -3,23 +3,23 @@
  * master of its slot. Running it again completes the restore: equal keys are skipped.
  */
 
+import type { StepContext } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { type RestoreFiles, selectionOfStep, type VerifiedFile } from '../../plan/steps/restore-files.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { untilReplicated } from '../../runtime/guards/until-ready.ts';
 import { openRouter } from '../../survey/key-router.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import { describedFile } from '../../transfer/backup/list-files.ts';
-import { readKeysOf, refuseChanged } from '../../transfer/backup/verify.ts';
+import { readKeysOf, refuseChanged } from '../../transfer/backup/validate.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { nameOfKey, Scope } from '../../transfer/live/scope.ts';
 import { clocksOf, earliestOf, latestOf } from '../../transfer/server-clock.ts';
 import { type Entry, entryFor } from '../../transfer/write/entries.ts';
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
+import { untilReplicated } from '../until-target-serves.ts';
 
 /** Reading is cheaper than writing; more files would only use more memory. */
 const filesAtOnce = 3;

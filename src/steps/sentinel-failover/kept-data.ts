@@ -1,9 +1,9 @@
 /** Keeps a master that has lost its data from overwriting the replica that is to replace it, and proves the result. */
 
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
-import type { Context } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
@@ -33,7 +33,7 @@ export class KeptData {
       if (replica.view?.replicationId !== copy.replicationId) continue;
       const { host, port } = replica.address;
       try {
-        await pool.at(replica).demand(['REPLICAOF', host, port], { repeatable: true });
+        await pool.at(replica).callOrFail(['REPLICAOF', host, port], { repeatable: true });
         this.#detached.push(replica);
       } catch (error) {
         if (!(error instanceof TribError)) throw error;

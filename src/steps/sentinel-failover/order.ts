@@ -4,13 +4,13 @@ import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
+import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceFlags, parseInstances } from '../../protocol/text/sentinel.ts';
 import { hasNoGoodReplica } from '../../protocol/text/server-replies.ts';
-import { type StepContext, stillWaiting } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 
@@ -135,7 +135,7 @@ export class FailoverOrder {
     const { name, master } = this.#watched;
     try {
       const client = this.#context.pool.at(sentinel);
-      const reply = await client.demand(['SENTINEL', 'MASTER', name], { timeoutMs: replyMs });
+      const reply = await client.callOrFail(['SENTINEL', 'MASTER', name], { timeoutMs: replyMs });
       const [fields = new Map<string, string>()] = parseInstances([reply]);
       if (sentinel === this.#sentinels.leader) this.#timeout ??= fields.get('failover-timeout');
       if (/^(send_slaveof_noone|wait_promotion)$/.test(fields.get('failover-state') ?? ''))
@@ -196,7 +196,7 @@ export class FailoverOrder {
   async #setFailoverTimeout(value: string): Promise<TribError | undefined> {
     const command = ['SENTINEL', 'SET', this.#watched.name, 'failover-timeout', value];
     try {
-      await this.#context.pool.at(this.#sentinels.leader).demand(command, { repeatable: true });
+      await this.#context.pool.at(this.#sentinels.leader).callOrFail(command, { repeatable: true });
       return undefined;
     } catch (error) {
       if (error instanceof TribError) return error;

@@ -1,11 +1,11 @@
 /** Makes Sentinels prefer one replica. */
 
 import type { Peer } from '../../client/peer.ts';
+import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { instanceAddress, instanceNumber, parseInstances } from '../../protocol/text/sentinel.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { nameOf, type Server } from '../../sentinel/group.ts';
 import { prioritiesFor, priorityOf } from '../../sentinel/promotion.ts';
 import type { ServerSettings } from './settings.ts';
@@ -36,7 +36,7 @@ export async function prefer(
   emit({ type: 'waiting', missing: 1, example });
   const isPreferred = async (): Promise<boolean> => {
     const listed = parseInstances(
-      await pool.at(sentinel).demand(['SENTINEL', 'SLAVES', name], { repeatable: true }),
+      await pool.at(sentinel).callOrFail(['SENTINEL', 'SLAVES', name], { repeatable: true }),
     );
     const priorities = new Map(
       listed.map((one) => [formatAddress(instanceAddress(one)), instanceNumber(one, 'slave-priority')]),

@@ -5,14 +5,14 @@
  */
 
 import type { Peer } from '../../client/peer.ts';
+import type { Context, StepContext } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionFrom } from '../../protocol/text/server-replies.ts';
-import type { Context, StepContext } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { nameOf, type Server, type WatchedMaster } from '../../sentinel/group.ts';
 import { askServer } from '../../survey/sentinels.ts';
 import { catchUpMs } from '../../survey/write-states.ts';
@@ -88,7 +88,7 @@ async function demote(master: Server, successor: Server, force: boolean, context
   const { host, port } = successor.address;
   const client = context.pool.at(master);
   try {
-    await client.demand(['REPLICAOF', host, port], { repeatable: true });
+    await client.callOrFail(['REPLICAOF', host, port], { repeatable: true });
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
     await disconnectClients(client, context);
@@ -106,7 +106,7 @@ async function demote(master: Server, successor: Server, force: boolean, context
 
 /** For a replica that trib did not wait for. */
 async function refuseGap(successor: Server, lastOffset: number, { pool }: Context): Promise<void> {
-  const reply = await pool.at(successor).demand(['INFO', 'replication'], { repeatable: true });
+  const reply = await pool.at(successor).callOrFail(['INFO', 'replication'], { repeatable: true });
   const lacking = lastOffset + 1 - (infoNumber(parseInfo(String(reply)), 'second_repl_offset') ?? 0);
   if (lacking > 0)
     throw new TribError(

@@ -1,13 +1,13 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
+import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
+import { Conflict } from '../../context/jobs/conflict.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import type { SentinelFailover } from '../../plan/steps/sentinel-failover.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
-import { Conflict } from '../../runtime/conflict.ts';
-import { type StepContext, stillWaiting } from '../../runtime/context.ts';
-import { note, warning } from '../../runtime/events.ts';
 import { contendersAmong, keysOf } from '../../sentinel/copies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.ts';

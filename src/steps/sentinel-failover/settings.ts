@@ -2,12 +2,12 @@
 
 import { ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
-import type { Context } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
-import { restoreDirective, setDirective } from '../../runtime/temporary-settings.ts';
+import { restoreDirective, setDirective } from '../temporary-settings.ts';
 
 interface Change {
   readonly server: Peer;

@@ -2,9 +2,9 @@
 
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { Context } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import type { Timer } from '../../core/clock.ts';
-import type { Context } from '../../runtime/context.ts';
-import { note } from '../../runtime/events.ts';
 import { nameOf } from '../../sentinel/group.ts';
 
 /** Sentinels send PUBLISH to the master, which waits like a write, so after a long pause they take it for down. */
@@ -35,7 +35,7 @@ export class WritePause {
   /** Throws a TribError. */
   async begin(): Promise<void> {
     const sentMs = this.#context.clock.monotonicMs();
-    await this.#client.demand(['CLIENT', 'PAUSE', spanMs, 'WRITE'], { repeatable: true });
+    await this.#client.callOrFail(['CLIENT', 'PAUSE', spanMs, 'WRITE'], { repeatable: true });
     if (this.holds) this.#untilMs = sentMs + spanMs;
   }
 
@@ -48,7 +48,7 @@ export class WritePause {
 
   /** Lets the pause outlast trib by `lastSpanMs`. False if the master does not accept that. */
   async leave(): Promise<boolean> {
-    const pausing = this.#client.demand(['CLIENT', 'PAUSE', lastSpanMs, 'WRITE'], { repeatable: true });
+    const pausing = this.#client.callOrFail(['CLIENT', 'PAUSE', lastSpanMs, 'WRITE'], { repeatable: true });
     this.#isLeft = await pausing.then(() => true, ifFailed(false));
     return this.#isLeft;
   }

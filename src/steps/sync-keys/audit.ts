@@ -1,5 +1,5 @@
 /** Checks that both sides have the same keys, and repairs what differs. Compares only names; `trib verify` compares values. */
-import type { StepContext } from '../../runtime/context.ts';
+import type { StepContext } from '../../context/context.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
 import { absentFrom } from '../../transfer/live/read-keys.ts';

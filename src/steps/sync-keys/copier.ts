@@ -2,14 +2,14 @@
 
 import { type Command, ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
+import type { StepContext } from '../../context/context.ts';
+import { outOfMemory } from '../../context/guards/stops.ts';
 import { BytesError } from '../../core/bytes.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { isExpiringHash } from '../../protocol/rdb/objects.ts';
 import { UnsupportedType } from '../../protocol/rdb/older-formats.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { isOutOfMemory, isUnknownCommand } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import {
   accepted,
@@ -31,16 +31,16 @@ import {
 import { KeyWriter } from '../../transfer/write/key-writer.ts';
 import type { Write } from './effects.ts';
 import { copyInParts } from './in-parts.ts';
-import { type Copy, type LargeKeys, largeKeyBytes } from './large-keys.ts';
 import type { Obstacles } from './obstacles.ts';
 import type { OwnCopies } from './proof/own-copies.ts';
 import { stateOf } from './proof/verdict.ts';
+import { type Copy, type KeyReplay, largeKeyBytes } from './replay.ts';
 import type { Target } from './target.ts';
 
 export interface CopierParts {
   readonly source: DataSet;
   readonly target: Target;
-  readonly large: LargeKeys;
+  readonly large: KeyReplay;
   readonly obstacles: Obstacles;
   readonly copies: OwnCopies;
   /** Called between recording values and writing them. */

@@ -3,11 +3,11 @@
  * hours. Changes nothing.
  */
 
+import { roughly } from '../../context/jobs/job-text.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
-import { roughly } from '../../runtime/jobs/job-text.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import { keyLines } from '../../transfer/keys-differ.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';

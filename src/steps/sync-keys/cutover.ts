@@ -3,13 +3,13 @@
  * refuse writes, and catches up once more, since a failover or a timeout can end a pause unnoticed.
  */
 
+import type { StepContext } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoVolatileKeys } from '../../protocol/text/info.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';

@@ -1,9 +1,9 @@
 /** Connects to the source and the target of a sync or a comparison. */
 
 import type { ClientPool } from '../../client/pool.ts';
+import type { Context } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { DataSet } from '../../transfer/live/data-set.ts';

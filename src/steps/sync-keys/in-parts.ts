@@ -5,7 +5,7 @@ import { keysIn } from '../../survey/slot-keys.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import { accepted, askWithExpiry, type SizedKey } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
-import type { Copy } from './large-keys.ts';
+import type { Copy } from './replay.ts';
 
 const partBytes = 250_000;
 const maxPartElements = 2000;

@@ -1,11 +1,11 @@
 /** Compares a target that has keys with its source and the ledger, and decides whether a sync may write to it. */
 
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { idOfKey } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';

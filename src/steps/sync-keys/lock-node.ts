@@ -26,7 +26,7 @@ export function letsScriptsWrite(info: InfoFields): boolean {
 
 /** Throws a TribError. */
 export async function settingsOf(client: NodeClient): Promise<Map<string, string>> {
-  const replies = await client.demandAll(
+  const replies = await client.callAllOrFail(
     lockSettings.map((name) => ['CONFIG', 'GET', name]),
     lockOptions,
   );
@@ -37,7 +37,7 @@ export async function settingsOf(client: NodeClient): Promise<Map<string, string
 
 /** Throws a TribError. */
 export async function configure(client: NodeClient, changes: readonly [string, number][]): Promise<void> {
-  await client.demandAll(
+  await client.callAllOrFail(
     changes.map((change) => ['CONFIG', 'SET', ...change]),
     lockOptions,
   );
@@ -83,7 +83,7 @@ export class Release {
   async on(client: NodeClient): Promise<void> {
     const settings = await settingsOf(client);
     const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
-    const info = parseInfo((await client.demandAll(sections, lockOptions)).join('\n'));
+    const info = parseInfo((await client.callAllOrFail(sections, lockOptions)).join('\n'));
     const changes = changesToRelease(settings);
     if (isLocked(settings))
       this.#released.set(client, {
@@ -93,7 +93,7 @@ export class Release {
     await configure(client, changes);
     // A cutover that was killed has left its pause too.
     if (this.#isPaused || isLocked(settings) || letsScriptsWrite(info))
-      await client.demand(unpause, lockOptions);
+      await client.callOrFail(unpause, lockOptions);
   }
 
   /** Returns a warning for each file that may still have the lock. */

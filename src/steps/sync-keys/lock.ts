@@ -99,7 +99,9 @@ export class SourceLock {
   /** Lets writes wait. The servers end this by themselves, so a crash of trib does no harm. Throws a TribError. */
   async pause(forMs: number): Promise<void> {
     const command = ['CLIENT', 'PAUSE', forMs, 'WRITE'];
-    await allEnded(this.#source.shards.map((shard) => this.#clientAt(shard).demand(command, lockOptions)));
+    await allEnded(
+      this.#source.shards.map((shard) => this.#clientAt(shard).callOrFail(command, lockOptions)),
+    );
   }
 
   /** Returns the masters that it could not lock. The replicas are locked meanwhile: see `unlockedReplicas`. */
@@ -112,7 +114,7 @@ export class SourceLock {
       this.#changed.add(formatAddress(node.address));
       await configure(client, changes);
       if (this.#letsScriptsWrite && this.#isMaster(node))
-        await client.demand(['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'], lockOptions);
+        await client.callOrFail(['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'], lockOptions);
     };
     const leftOut = this.#replicas.flatMap(({ address }) => this.#leftOut.get(formatAddress(address)) ?? []);
     this.#lockingReplicas = this.#onReplicas(this.#askedReplicas, change).then((more) => [
@@ -130,7 +132,7 @@ export class SourceLock {
   async endPause(): Promise<NodeFailure[]> {
     // A paused replica no longer sends its stream, so this comes last.
     const command = this.#letsScriptsWrite ? ['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'] : unpause;
-    const change = (node: Peer): Promise<unknown> => this.#clientAt(node).demand(command, lockOptions);
+    const change = (node: Peer): Promise<unknown> => this.#clientAt(node).callOrFail(command, lockOptions);
     const [failures] = await Promise.all([
       this.#onMasters(change),
       this.#onReplicas(this.#askedReplicas, change),

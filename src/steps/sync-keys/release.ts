@@ -2,11 +2,11 @@
 
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import type { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
-import type { Context } from '../../runtime/context.ts';
-import { warning } from '../../runtime/events.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
 import { type FoundServer, findServer } from '../../survey/addresses.ts';

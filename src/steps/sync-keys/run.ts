@@ -2,14 +2,14 @@
 
 import { setMaxListeners } from 'node:events';
 import { ifFailed } from '../../client/command.ts';
+import type { StepContext } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { note, warning } from '../../context/events.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SyncProgress } from '../../plan/reports.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import type { TribEvent } from '../../runtime/events.ts';
-import { note, warning } from '../../runtime/events.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { admit, continuing } from './admit.ts';

@@ -5,6 +5,8 @@
 
 import type { Peer } from '../../client/peer.ts';
 import { readSnapshot, type Snapshot } from '../../client/snapshot.ts';
+import type { StepContext } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { RdbError } from '../../protocol/rdb/errors.ts';
@@ -14,15 +16,13 @@ import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { note } from '../../runtime/events.ts';
 import { maxDumpBytes } from '../../transfer/live/read-keys.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 import type { Copier } from './copier.ts';
 import type { Ends } from './ends.ts';
 import type { Feeds } from './feeds.ts';
-import type { LargeKeys } from './large-keys.ts';
+import type { KeyReplay } from './replay.ts';
 
 /** Fewer keys are not worth a fork. */
 const minKeys = 1000;
@@ -34,7 +34,7 @@ const cost = { keyMs: 0.005, bytesPerMs: 200_000 };
 export interface Snapshotting extends Ends {
   readonly feeds: Feeds | undefined;
   readonly copier: Copier;
-  readonly large: LargeKeys;
+  readonly large: KeyReplay;
   readonly context: StepContext;
 }
 
@@ -100,7 +100,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
   let snapshot: Snapshot | undefined;
   try {
     snapshot = await readSnapshot(client, { clock, silenceMs, signal });
-    source.onRead(positionIn(parseInfo(String(await client.demand(['INFO', 'replication'])))));
+    source.onRead(positionIn(parseInfo(String(await client.callOrFail(['INFO', 'replication'])))));
     let heldBytes = 0;
     for await (const piece of snapshot.pieces) {
       const keys: RdbKey[] = [];

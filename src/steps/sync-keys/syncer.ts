@@ -6,6 +6,8 @@
  * stream. The checkpoint satisfies it too.
  */
 
+import type { StepContext } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
 import { within } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
@@ -15,8 +17,6 @@ import { poll } from '../../core/poll.ts';
 import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { note, warning } from '../../runtime/events.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import { allSlots } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -27,12 +27,12 @@ import type { Effect, Write } from './effects.ts';
 import type { Ends } from './ends.ts';
 import { Feeds } from './feeds.ts';
 import { copyLibraries } from './functions.ts';
-import { LargeKeys } from './large-keys.ts';
 import { Obstacles } from './obstacles.ts';
 import { Pass } from './pass.ts';
 import { OwnCopies } from './proof/own-copies.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
+import { KeyReplay } from './replay.ts';
 import type { TakenOver } from './take-over.ts';
 import { Target } from './target.ts';
 import type { Usage } from './usage.ts';
@@ -55,7 +55,7 @@ export class Syncer {
   readonly #checkpoint: Checkpoint;
   readonly #feeds: Feeds | undefined;
   readonly #target: Target;
-  readonly #large = new LargeKeys();
+  readonly #large = new KeyReplay();
   readonly #warnings = new Set<string>();
   /** Every database that was seen in use on the source. */
   readonly #databases = new Set<number>();

@@ -1,7 +1,7 @@
 /** Takes over the target at the start of a run: from then on, every key in scope is in the ledger or in the watch. */
 
+import type { StepContext } from '../../context/context.ts';
 import { unlessSystemError } from '../../core/expected-errors.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { digestsOf, librariesOn } from './functions.ts';
 import { type Inspection, inspect } from './inspect.ts';
 import type { Compared } from './proof/comparison.ts';

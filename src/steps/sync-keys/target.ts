@@ -1,9 +1,9 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
 import { ConnectionLost } from '../../client/command.ts';
+import type { StepContext } from '../../context/context.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoKeyCount, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../../protocol/text/request-limit.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';

@@ -6,11 +6,11 @@
  * a connection; there a node that takes slots announces them itself.
  */
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
+import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
-import { type StepContext, stillWaiting, waitFor } from '../../runtime/context.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { introduceSome } from '../meet/run.ts';
 

@@ -2,10 +2,11 @@
  * Waits until a cluster is available: every node reports cluster_state:ok, and every replica is connected to its
  * master. A new master refuses clients for its node timeout (at most 5 s).
  */
+
+import { type StepContext, waitFor } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type StepContext, waitFor } from '../../runtime/context.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {

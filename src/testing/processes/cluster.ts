@@ -1,10 +1,10 @@
 /** A test cluster whose nodes are processes: bundled nodes, redis-server or valkey-server. */
 
 import type { ClientPool } from '../../client/pool.ts';
+import { openPool } from '../../context/open-pool.ts';
 import { systemClock, type Timer } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { create } from '../../operations/create/run.ts';
-import { openPool } from '../../runtime/open-pool.ts';
 import type { Access } from '../access.ts';
 import { type ClusterSettings, TestCluster } from '../cluster.ts';
 import { needsTestProcess, ProcessNode } from './node.ts';

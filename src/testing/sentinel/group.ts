@@ -1,6 +1,6 @@
 /** A master with replicas and Sentinels inside a test process, with simulated faults. */
 import { TribError } from '../../core/errors.ts';
-import { MASTER_NAME, sentinelFile } from '../../operations/up/run-group.ts';
+import { MASTER_NAME, sentinelFile } from '../../operations/up/group.ts';
 import { Access, type AccessOptions, type Secrets, secretsFor } from '../access.ts';
 import { TestGroup } from '../group.ts';
 import { startAll, startOnFreePorts } from '../in-process/free-ports.ts';

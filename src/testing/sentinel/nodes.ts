@@ -6,7 +6,7 @@ import { TribError } from '../../core/errors.ts';
 import type { NodeOptions } from '../../node/node.ts';
 import type { Master } from '../../node/sentinel/machine/instances.ts';
 import type { Periods } from '../../node/sentinel/machine/periods.ts';
-import { MASTER_NAME } from '../../operations/up/run-group.ts';
+import { MASTER_NAME } from '../../operations/up/group.ts';
 import { InProcessNode, type InProcessNodeOptions } from '../in-process/node.ts';
 
 /** A server that keeps its master when it restarts, as one whose configuration file Sentinels rewrite. */

@@ -45,7 +45,7 @@ function inRedisFamily(format: ServerFormat): ServerFormat {
 /** True for a bundled node that supports hash fields with a time to live. Its version is one of an older Redis. */
 async function readsAllFormats(pool: ClientPool, node: Peer, info: InfoFields): Promise<boolean> {
   if (!isBundledNode(info)) return false;
-  const reply = await pool.at(node).demand(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
+  const reply = await pool.at(node).callOrFail(['COMMAND', 'INFO', 'hexpire'], { repeatable: true });
   return Array.isArray(reply) && Array.isArray(reply[0]);
 }
 

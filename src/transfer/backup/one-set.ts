@@ -3,17 +3,17 @@
  * two of them, or times that are far apart. Finding none does not prove that they are one.
  */
 import { basename } from 'node:path';
+import { roughly } from '../../context/jobs/job-text.ts';
 import { TribError } from '../../core/errors.ts';
 import { masterIdOfFile } from '../../plan/backup-manifest.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
-import { roughly } from '../../runtime/jobs/job-text.ts';
 import { idOfKey, nameOfKey } from '../live/scope.ts';
 import { nameEachFile } from './coverage.ts';
 import { KeyChecksums } from './key-checksums.ts';
 import type { ListedFile } from './list-files.ts';
-import { type Origin, readKeysOf } from './verify.ts';
+import { type Origin, readKeysOf } from './validate.ts';
 
 /** redis-cli saves one master after another. Two files may be this far apart, plus the time for their bytes. */
 const maxGapMs = 3_600_000;

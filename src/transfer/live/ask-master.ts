@@ -22,7 +22,7 @@ export async function askMaster(pool: ClientPool, peer: Peer, isCluster: boolean
   const client = pool.at(peer, 'layout');
   const { address } = client;
   const replies = await client
-    .demandAll(isCluster ? [...sections, clusterNodes] : sections, surveyOptions)
+    .callAllOrFail(isCluster ? [...sections, clusterNodes] : sections, surveyOptions)
     .catch(asTemporary);
   const lines = isCluster ? parseNodes(String(replies.pop())) : [];
   const info = parseInfo(replies.join('\n'));

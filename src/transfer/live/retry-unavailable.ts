@@ -1,10 +1,10 @@
 /** Repeats work that failed because a master was unavailable. */
 
+import type { Context } from '../../context/context.ts';
+import { ReplicasBehind } from '../../context/guards/stops.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import type { Context } from '../../runtime/context.ts';
-import { ReplicasBehind } from '../../runtime/guards/stops.ts';
 import { transferRetries } from '../migrate/migrate.ts';
 
 /** Shorter failures are normal while slots move. */

@@ -4,6 +4,7 @@
  */
 
 import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { outOfMemory } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
@@ -13,7 +14,6 @@ import {
   isOutOfMemory,
   isTemporaryError,
 } from '../../protocol/text/server-replies.ts';
-import { outOfMemory } from '../../runtime/guards/stops.ts';
 
 /** Target and options of a MIGRATE. */
 export interface MigrateWay {

@@ -8,15 +8,15 @@
 import type { Command, Reply } from '../../client/command.ts';
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.ts';
 import { askSizes } from '../../survey/key-samples.ts';
 import { BatchSize } from './batch-size.ts';
-import type { SizeGuard } from './large-keys.ts';
 import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
+import type { SizeGuard } from './size-guard.ts';
 
 /** The longest request while trib gives way. Shorter ones would cost more time for each key. */
 const busyPauseMs = 3;

@@ -6,19 +6,19 @@
 
 import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import type { StepContext } from '../../context/context.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { isTemporaryError } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
-import type { SizeGuard } from './large-keys.ts';
 import { cannotSend, judgeMigrate, TemporaryError, transferRetries, type Verdict } from './migrate.ts';
 import { Sender } from './sender.ts';
+import type { SizeGuard } from './size-guard.ts';
 
 /** The nodes between which keys move, and which of them serves the slot. */
 export interface DrainEnds {
@@ -307,5 +307,5 @@ function isTemporary(error: unknown): error is Error {
 /** Deletes keys of a slot that the node imports. */
 async function deleteImported(node: NodeClient, keys: readonly Buffer[]): Promise<void> {
   const commands = keys.flatMap((key): Command[] => [['ASKING'], ['DEL', key]]);
-  if (commands.length > 0) await node.demandAll(commands, { repeatable: true });
+  if (commands.length > 0) await node.callAllOrFail(commands, { repeatable: true });
 }

@@ -6,6 +6,8 @@
 
 import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
+import type { StepContext } from '../../context/context.ts';
+import { outOfMemory } from '../../context/guards/stops.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
@@ -19,8 +21,6 @@ import {
   isRefusedForNow,
   isUnreadablePayload,
 } from '../../protocol/text/server-replies.ts';
-import type { StepContext } from '../../runtime/context.ts';
-import { outOfMemory } from '../../runtime/guards/stops.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
 import { transferRetries } from '../migrate/migrate.ts';

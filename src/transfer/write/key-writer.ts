@@ -1,8 +1,8 @@
 /** Collects keys into batches for the masters of their slots, and sends batches to all masters concurrently. */
 
 import type { Peer } from '../../client/peer.ts';
+import type { StepContext } from '../../context/context.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
-import type { StepContext } from '../../runtime/context.ts';
 import { bytesOf, type Entry } from './entries.ts';
 import { batchBytes, type Destination, KeySender, type KeysWritten } from './key-sender.ts';
 

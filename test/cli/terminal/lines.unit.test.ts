@@ -7,13 +7,13 @@ import { planLines } from '../../../src/cli/views/terminal/plans.ts';
 import { Progress } from '../../../src/cli/views/terminal/progress.ts';
 import { endingOf } from '../../../src/cli/views/terminal/reports.ts';
 import { paragraph } from '../../../src/cli/views/terminal/text.ts';
+import type { Finished } from '../../../src/context/events.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { output as delNodeOutput } from '../../../src/operations/del-node/lines.ts';
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
 import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
-import type { Finished } from '../../../src/runtime/events.ts';
 import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const written: string[] = [];

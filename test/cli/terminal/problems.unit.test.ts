@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { plainPaint, signsFor } from '../../../src/cli/style.ts';
-import { type Look, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
+import { type Checked, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
 import { findProblems } from '../../../src/cluster/health.ts';
 import type { Topology } from '../../../src/cluster/topology.ts';
-import type { MovingSlots } from '../../../src/runtime/jobs/moving-slots.ts';
+import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
 import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const session = { width: 80, paint: plainPaint, signs: signsFor({}), accessWords: [] as string[] };
@@ -13,7 +13,7 @@ function linesOf(
   moves: readonly MovingSlots[] = [],
   accessWords: string[] = [],
 ): string[] {
-  const look: Look = { topology, findings: findProblems(topology), reports: [], moves };
+  const look: Checked = { topology, findings: findProblems(topology), reports: [], moves };
   return problemLines(problemsOf(look), { ...session, accessWords });
 }
 

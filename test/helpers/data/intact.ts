@@ -1,7 +1,7 @@
 /** Verifies that a cluster has lost no keys and has no errors. */
 import { expect } from 'vitest';
 import { findProblems } from '../../../src/cluster/health.ts';
-import { look } from '../../../src/operations/check/run.ts';
+import { surveyCluster } from '../../../src/operations/check/run.ts';
 import type { Traffic } from '../clients/traffic.ts';
 import { type DatasetKey, inspectDataset } from './dataset.ts';
 
@@ -20,7 +20,7 @@ export async function expectNothingLost(
 }
 
 export async function expectNoErrors(port: number): Promise<void> {
-  for await (const event of look({ seeds: [{ host: '127.0.0.1', port }] })) {
+  for await (const event of surveyCluster({ seeds: [{ host: '127.0.0.1', port }] })) {
     if (event.type !== 'surveyed') continue;
     expect(findProblems(event.topology).filter(({ severity }) => severity === 'error')).toEqual([]);
   }

@@ -2,12 +2,12 @@
 
 import { onTestFinished } from 'vitest';
 import type { ClientPool } from '../../../src/client/pool.ts';
+import type { StepContext } from '../../../src/context/context.ts';
+import { Guards } from '../../../src/context/guards/guards.ts';
+import { Job } from '../../../src/context/jobs/job.ts';
+import { Pace } from '../../../src/context/throttle/pace.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
-import type { StepContext } from '../../../src/runtime/context.ts';
-import { Guards } from '../../../src/runtime/guards/guards.ts';
-import { Job } from '../../../src/runtime/jobs/job.ts';
-import { Pace } from '../../../src/runtime/pace.ts';
 
 /** The guards are real, and no master fails over. */
 export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {

@@ -1,6 +1,6 @@
 /** Owns samples of a watched cluster for tests: short words in, what the nodes answered out. */
 import type { Topology } from '../../../src/cluster/topology.ts';
-import type { DataSize, NoPulse, Pulse, Sample } from '../../../src/operations/watch/run/sample.ts';
+import type { DataSize, NoPulse, Pulse, Sample } from '../../../src/operations/watch/sampling/sample.ts';
 import { idOf } from './views.ts';
 
 /** 2026-01-01 12:00:00 UTC */

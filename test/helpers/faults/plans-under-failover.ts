@@ -3,9 +3,9 @@
  * over the slots, and clients that write meanwhile.
  */
 
+import type { TribEvent } from '../../../src/context/events.ts';
 import type { Step } from '../../../src/plan/plan.ts';
 import { type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
-import type { TribEvent } from '../../../src/runtime/events.ts';
 import { lostOf, startWriters } from '../clients/confirmed-writes.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { type DatasetKey, inspectDataset, loadDataset, makeDataset } from '../data/dataset.ts';

@@ -48,7 +48,7 @@ export async function signalled(
 }
 
 /** Extracts the arguments of the command that trib prints to continue an interrupted operation. */
-export function goOnWords({ stderr }: Ran): string[] {
+export function wordsToContinue({ stderr }: Ran): string[] {
   return (/^ {2}trib (.*)$/m.exec(stderr)?.[1] ?? '').split(' ');
 }
 

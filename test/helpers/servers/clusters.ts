@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { countSlots, type Topology } from '../../../src/cluster/topology.ts';
-import { look } from '../../../src/operations/check/run.ts';
+import { surveyCluster } from '../../../src/operations/check/run.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { formatRanges, type SlotRange } from '../../../src/protocol/slots/slot-set.ts';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
@@ -87,7 +87,7 @@ function byIndex(cluster: testing.TestCluster): LiveCluster {
     addresses: nodes.map(({ address }) => address),
     idOf: (index) => ids.get(nodeAt(index).port) ?? '',
     async topology(index = 0) {
-      for await (const event of look({ seeds: [{ host: '127.0.0.1', port: nodeAt(index).port }] }))
+      for await (const event of surveyCluster({ seeds: [{ host: '127.0.0.1', port: nodeAt(index).port }] }))
         if (event.type === 'surveyed') return event.topology;
       throw new Error('the survey returned nothing');
     },

@@ -2,8 +2,8 @@ import { afterAll, describe, expect, it, vi } from 'vitest';
 import { plainPaint } from '../../../src/cli/style.ts';
 import { findProblems } from '../../../src/cluster/health.ts';
 import { draw, type Frame } from '../../../src/operations/watch/draw.ts';
-import type { Sample } from '../../../src/operations/watch/run/sample.ts';
-import { nextState, type WatchState } from '../../../src/operations/watch/run/state.ts';
+import type { Sample } from '../../../src/operations/watch/sampling/sample.ts';
+import { nextState, type WatchState } from '../../../src/operations/watch/sampling/state.ts';
 import { cut, short, widthOf } from '../../../src/operations/watch/text.ts';
 import {
   clusterOf,

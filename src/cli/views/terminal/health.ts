@@ -8,11 +8,11 @@ import { counted } from '../../../core/counted.ts';
 import { SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import type { Session } from '../../session.ts';
 import { markColours, marked } from '../marks.ts';
-import { type Look, type Problem, problemLines, problemsOf } from './problems.ts';
+import { type Checked, type Problem, problemLines, problemsOf } from './problems.ts';
 
-export function checkLines(look: Look, session: Session): string[] {
-  const { topology, findings, moves } = look;
-  const problems = problemsOf(look);
+export function checkLines(checked: Checked, session: Session): string[] {
+  const { topology, findings, moves } = checked;
+  const problems = problemsOf(checked);
   const impact = describeImpact(topology, findings);
   const lines = [
     ...(impact === undefined ? [] : [session.paint('bold', impact), '']),
@@ -24,12 +24,12 @@ export function checkLines(look: Look, session: Session): string[] {
 }
 
 /** Errors and warnings, except those that resolve themselves right after a change. */
-export function remainingLines(look: Look, session: Session, withRemedies: boolean): string[] {
+export function remainingLines(checked: Checked, session: Session, withRemedies: boolean): string[] {
   const passing: readonly Finding['kind'][] = ['replica-without-link', 'broken-link', 'epoch-collision'];
-  const lasting = look.findings.filter(
+  const lasting = checked.findings.filter(
     ({ kind, severity }) => severity !== 'note' && !passing.includes(kind),
   );
-  return problemLines(problemsOf({ ...look, findings: lasting }), session, withRemedies);
+  return problemLines(problemsOf({ ...checked, findings: lasting }), session, withRemedies);
 }
 
 /** An empty line follows each problem. */

@@ -13,13 +13,13 @@ import {
   nodeById,
   type Topology,
 } from '../../../cluster/topology.ts';
+import type { RunningJob } from '../../../context/jobs/messages.ts';
+import type { MovingSlots } from '../../../context/jobs/moving-slots.ts';
 import { groupBy } from '../../../core/collections.ts';
 import { counted } from '../../../core/counted.ts';
 import type { Severity } from '../../../core/severity.ts';
 import { rangesOf, type SlotRange, SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { type Address, formatAddress, sameAddress } from '../../../protocol/text/addresses.ts';
-import type { RunningJob } from '../../../runtime/jobs/messages.ts';
-import type { MovingSlots } from '../../../runtime/jobs/moving-slots.ts';
 import { adviceOf, rootFindings } from '../advice.ts';
 import { notice, paragraph, type Style, shortRanges } from './text.ts';
 
@@ -32,7 +32,7 @@ export interface Problem {
 }
 
 /** Results of a check. */
-export interface Look {
+export interface Checked {
   readonly topology: Topology;
   readonly findings: readonly Finding[];
   /** Keys of inconsistent slots, if counted. */
@@ -42,8 +42,8 @@ export interface Look {
 }
 
 /** Errors first. */
-export function problemsOf(look: Look): Problem[] {
-  const { topology, findings, moves } = look;
+export function problemsOf(checked: Checked): Problem[] {
+  const { topology, findings, moves } = checked;
   const moving = SlotSet.fromRanges(moves.flatMap(({ slots }) => slots));
   const open = openSlotsIn(topology).filter(({ slots }) => !slots.some((slot) => moving.has(slot)));
   const isOfMoves: Partial<Record<FindingKind, (finding: Finding) => boolean>> = {
@@ -61,7 +61,7 @@ export function problemsOf(look: Look): Problem[] {
     ...movingProblems(moves),
     ...[...groups.values()].flatMap((group) =>
       group[0].kind === 'open-slots'
-        ? openProblems(open, look, adviceOf(group[0]))
+        ? openProblems(open, checked, adviceOf(group[0]))
         : problemOf(group, topology),
     ),
   ];
@@ -115,7 +115,7 @@ function slotsInWords(slots: readonly SlotRange[]): string {
 
 function openProblems(
   open: readonly OpenSlots[],
-  { topology, reports }: Look,
+  { topology, reports }: Checked,
   remedies: readonly string[],
 ): Problem[] {
   const keysIn = new Map(

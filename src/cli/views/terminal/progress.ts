@@ -1,10 +1,10 @@
 /** The progress line: a bar, the finished amount, and the time left at the current speed. */
 
+import type { TribEvent } from '../../../context/events.ts';
 import { byteCount } from '../../../core/byte-count.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import type { TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
 import { ProgressText, syncText } from '../progress-text.ts';
 import { duration } from './text.ts';

@@ -1,9 +1,9 @@
 /** Shows notes, replies and results on a terminal. */
 
+import type { Finished, TribEvent } from '../../../context/events.ts';
 import { escapeControls } from '../../../core/escape.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import type { Finished, TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
 import type { Output, Settled } from '../output.ts';
 import { duration, notice } from './text.ts';

@@ -5,8 +5,8 @@
 
 import ora, { type Ora } from 'ora';
 import type { Topology } from '../../../cluster/topology.ts';
+import type { Finished, TribEvent } from '../../../context/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
-import type { Finished, TribEvent } from '../../../runtime/events.ts';
 import type { Session } from '../../session.ts';
 import { marked } from '../marks.ts';
 import type { Output, Settled } from '../output.ts';
@@ -14,7 +14,7 @@ import { linesFor, type View } from '../output.ts';
 import { groupCheckLines } from './group.ts';
 import { checkLines, remainingLines } from './health.ts';
 import { planLines, stepText } from './plans.ts';
-import type { Look } from './problems.ts';
+import type { Checked } from './problems.ts';
 import { Progress } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
 import { capital, duration } from './text.ts';
@@ -25,7 +25,7 @@ export class TerminalView implements View {
   readonly #spinner: Ora;
   readonly #progress: Progress;
   /** The last check. */
-  #look: Look | undefined;
+  #checked: Checked | undefined;
   #plan: Plan | undefined;
   /** Result of an import or a restore. */
   #settled: Settled | undefined;
@@ -42,17 +42,17 @@ export class TerminalView implements View {
     if (line !== undefined) this.#spin(line);
     switch (event.type) {
       case 'checked':
-        this.#look = { topology: event.topology, findings: event.findings, reports: [], moves: [] };
+        this.#checked = { topology: event.topology, findings: event.findings, reports: [], moves: [] };
         break;
       case 'group-checked':
         if (this.#output.findings === 'result')
           this.#print(groupCheckLines(event.group, event.findings, this.#session));
         break;
       case 'slots-examined':
-        if (this.#look !== undefined) this.#look = { ...this.#look, reports: event.slots };
+        if (this.#checked !== undefined) this.#checked = { ...this.#checked, reports: event.slots };
         break;
       case 'slots-moving':
-        if (this.#look !== undefined) this.#look = { ...this.#look, moves: event.moves };
+        if (this.#checked !== undefined) this.#checked = { ...this.#checked, moves: event.moves };
         break;
       case 'planned':
         this.#planned(event.plan, event.topology);
@@ -90,7 +90,7 @@ export class TerminalView implements View {
     const preview = this.#output.terminal?.preview?.(plan, topology);
     if (preview === undefined || (!isFirst && this.#output.findings !== 'repaired')) return;
     if (isFirst && this.#output.findings === 'repaired') this.#print([...this.#remaining(false), '']);
-    this.#look = undefined;
+    this.#checked = undefined;
     this.#print(planLines(plan, preview, this.#session));
   }
 
@@ -99,7 +99,7 @@ export class TerminalView implements View {
     if (this.#output.findings === 'hidden') return;
     const { paint, signs } = this.#session;
     if (this.#output.findings === 'result') {
-      if (this.#look !== undefined) this.#print(checkLines(this.#look, this.#session));
+      if (this.#checked !== undefined) this.#print(checkLines(this.#checked, this.#session));
       return;
     }
     if (event.outcome === 'declined') this.#print(['Nothing was changed.']);
@@ -115,8 +115,8 @@ export class TerminalView implements View {
 
   /** Problems found by the last check, for operations that repair or change the whole cluster. */
   #remaining(withRemedies: boolean): string[] {
-    if (this.#look === undefined || !this.#output.terminal?.showsRemaining) return [];
-    return remainingLines(this.#look, this.#session, withRemedies);
+    if (this.#checked === undefined || !this.#output.terminal?.showsRemaining) return [];
+    return remainingLines(this.#checked, this.#session, withRemedies);
   }
 
   /** Prints lines above the progress line. */

@@ -4,12 +4,12 @@
  */
 
 import { ConnectionLost, ifFailed } from '../../../client/command.ts';
+import type { StepContext } from '../../../context/context.ts';
 import { Interrupted } from '../../../core/errors.ts';
 import { outcomeIgnored } from '../../../core/expected-errors.ts';
 import { isStream } from '../../../protocol/rdb/fingerprint.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
-import type { StepContext } from '../../../runtime/context.ts';
 import { keyLines } from '../../../transfer/keys-differ.ts';
 import { absentFrom } from '../../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../../transfer/live/scope.ts';

@@ -140,7 +140,7 @@ function callsOn({ pool }: DataSet, node: Peer): Promise<Calls | undefined> {
   const client = pool.at(node);
   const ask = async (): Promise<Calls | undefined> => {
     const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
-    const info = parseInfo((await client.demandAll(sections, options)).join('\n'));
+    const info = parseInfo((await client.callAllOrFail(sections, options)).join('\n'));
     const calls = [...infoCalls(info)].filter(([name]) => !ofResharding.test(name));
     const rows = await client.call(['COMMAND', 'INFO', 'ping', ...calls.map(([name]) => name)], options);
     // A command that is not listed may be a renamed write.

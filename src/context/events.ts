@@ -1,0 +1,279 @@
+/**
+ * Defines the events of a running operation as data. All views show this one stream; --events prints it as NDJSON,
+ * one event per line, each with the version of the format.
+ */
+
+import type { Finding } from '../cluster/finding.ts';
+import type { Layout } from '../cluster/layout.ts';
+import type { SlotReport } from '../cluster/slot-report.ts';
+import type { Topology } from '../cluster/topology.ts';
+import type { BackupManifest } from '../plan/backup-manifest.ts';
+import type { Plan, Step } from '../plan/plan.ts';
+import type {
+  Account,
+  Comparison,
+  Preflight,
+  SourceUsage,
+  SyncProgress,
+  SyncResult,
+  Verification,
+} from '../plan/reports.ts';
+import type { SlotRange } from '../protocol/slots/slot-set.ts';
+import type { Address } from '../protocol/text/addresses.ts';
+import type { GroupFinding } from '../sentinel/finding.ts';
+import type { Group } from '../sentinel/group.ts';
+import type { KeyLocation } from '../survey/key-location.ts';
+import type { MovingSlots } from './jobs/moving-slots.ts';
+
+/** Raised when a field is removed or changes its meaning, but not for new fields and types. */
+export const EVENTS_VERSION = 1;
+
+export type TribEvent =
+  /** Every node was queried. */
+  | { readonly type: 'surveyed'; readonly topology: Topology }
+  /** The cluster was checked for problems. */
+  | { readonly type: 'checked'; readonly topology: Topology; readonly findings: readonly Finding[] }
+  /** All Sentinels of a group, and all masters and replicas that they watch, were queried. */
+  | { readonly type: 'group-surveyed'; readonly group: Group }
+  /** A group of Sentinels was checked for problems. */
+  | { readonly type: 'group-checked'; readonly group: Group; readonly findings: readonly GroupFinding[] }
+  /** Sentinels are about to promote a replica. Priorities of replicas may change for a short time. */
+  | { readonly type: 'failover-started'; readonly master: string }
+  /** The plan was made; nothing has been changed yet. */
+  | { readonly type: 'planned'; readonly plan: Plan; readonly topology: Topology }
+  /** The plan was checked against the state of its nodes. After a refusal the operation throws. */
+  | ({ readonly type: 'preflight' } & Preflight)
+  /** The plan was written to a file, before its first effect. */
+  | { readonly type: 'plan-saved'; readonly file: string }
+  | { readonly type: 'step-started'; readonly index: number; readonly count: number; readonly step: Step }
+  | {
+      readonly type: 'step-finished';
+      readonly index: number;
+      readonly count: number;
+      readonly step: Step;
+      /** "already": there was nothing left to do. */
+      readonly outcome: 'done' | 'already';
+    }
+  /** Nodes do not all know each other or agree yet. Repeated until they do. */
+  | { readonly type: 'waiting'; readonly missing: number; readonly example: string }
+  /** Contents of the slots that a source is to give. */
+  | {
+      readonly type: 'slots-counted';
+      readonly source: Address;
+      readonly target: Address;
+      readonly emptySlots: number;
+      readonly fullSlots: number;
+      readonly keys: number;
+    }
+  /** Keys were moved; their slot is still open. */
+  | { readonly type: 'keys-moved'; readonly slot: number; readonly keys: number }
+  /** The slot belongs to its target, and every master was notified. */
+  | {
+      readonly type: 'slot-moved';
+      readonly slot: number;
+      readonly source: Address;
+      readonly target: Address;
+      readonly keys: number;
+    }
+  /** A node has a new run ID, has loaded its data and is in sync. `server`: "Redis 8.8.0". */
+  | {
+      readonly type: 'node-restarted';
+      readonly id: string;
+      readonly node: Address;
+      readonly server: string;
+      readonly keys: number;
+    }
+  /** A temporary failure occurred; the command is repeated. */
+  | { readonly type: 'retrying'; readonly node: Address; readonly reason: string }
+  /** The speed limits of the moves changed, from this terminal or another. null: no limit. */
+  | {
+      readonly type: 'paced';
+      readonly paused: boolean;
+      readonly keysPerSecond: number | null;
+      readonly maxPauseMs: number | null;
+      readonly maxLoadPercent: number;
+    }
+  /** The masters on which trib now leaves time to other clients; none if it runs at full speed again. */
+  | { readonly type: 'giving-way'; readonly nodes: readonly Address[]; readonly maxLoadPercent: number }
+  /** The operator interrupted the operation. Work in progress was finished; `left` remains. */
+  | {
+      readonly type: 'interrupted';
+      readonly left: readonly Step[];
+      /** Command lines that resume it, if it was started from a command line. */
+      readonly continueWith?: readonly string[];
+      /** @deprecated Use `continueWith`. */
+      readonly goOn?: readonly string[];
+    }
+  /** A node's reply to a command of the operator. Bytes that are not valid text are lost. */
+  | { readonly type: 'replied'; readonly node: Address; readonly ok: boolean; readonly reply: unknown }
+  /**
+   * Slots in doubt, with the state and the number of keys on each master. `searched`: all slots were searched for
+   * keys.
+   */
+  | {
+      readonly type: 'slots-examined';
+      readonly searched: boolean;
+      readonly slots: readonly SlotReport[];
+    }
+  /** Open slots that are being moved at present, which is not a fault. `job`: null if another tool moves them. */
+  | { readonly type: 'slots-moving'; readonly moves: readonly MovingSlots[] }
+  /** Slots about to be repaired: open, unassigned, or claimed by several masters. */
+  | {
+      readonly type: 'fixing';
+      readonly open: readonly SlotRange[];
+      readonly uncovered: readonly SlotRange[];
+      readonly claimed: readonly SlotRange[];
+    }
+  /** Two nodes have different values for the same keys of a slot; nothing was overwritten. Key names are escaped. */
+  | {
+      readonly type: 'keys-differ';
+      readonly slot: number;
+      readonly database: number;
+      readonly keys: readonly string[];
+      /** The node that serves clients comes first. */
+      readonly nodes: readonly [Address, Address];
+    }
+  /** A message to the operator about the operation. */
+  | { readonly type: 'note'; readonly severity: 'warning' | 'note'; readonly message: string }
+  /** A node starts to send the data of a master for a file. */
+  | {
+      readonly type: 'file-started';
+      readonly file: string;
+      readonly node: Address;
+      readonly master: Address;
+    }
+  /** Progress of a long task; `total` is null while unknown. */
+  | {
+      readonly type: 'progress';
+      readonly of: string;
+      readonly unit: 'bytes' | 'keys';
+      readonly done: number;
+      readonly total: number | null;
+      /** For an atomic migration: its state, and the bytes of new writes still to send. */
+      readonly state?: string;
+      readonly remainingBytes?: number;
+    }
+  /** The file is complete and on disk, but not renamed yet. */
+  | {
+      readonly type: 'file-saved';
+      readonly file: string;
+      readonly bytes: number;
+      readonly sha256: string;
+      readonly rdbVersion: number;
+      readonly tookMs: number;
+    }
+  /** The file is complete and fully parsed; `otherKeys`: keys in databases other than 0. */
+  | {
+      readonly type: 'file-verified';
+      readonly file: string;
+      readonly bytes: number;
+      readonly sha256: string;
+      readonly keys: number;
+      readonly otherKeys: number;
+      /** Keys outside the file's slots, which the other numbers do not include; absent if there are none. */
+      readonly strayKeys?: number;
+      readonly functions: number;
+    }
+  /**
+   * The keys of an external server were counted: `keys` in all `databases` to import, and those in `others`, which
+   * the cluster does not have.
+   */
+  | {
+      readonly type: 'source-counted';
+      readonly source: Address;
+      readonly keys: number;
+      readonly databases: readonly { readonly db: number; readonly keys: number }[];
+      readonly others: readonly { readonly db: number; readonly keys: number }[];
+      /** The chosen database, which becomes database 0. */
+      readonly fromDb?: number;
+    }
+  /** Imported keys were written to a master; `names`, if reported, with non-ASCII bytes escaped. */
+  | {
+      readonly type: 'keys-written';
+      readonly target: Address;
+      readonly keys: number;
+      readonly names?: readonly string[];
+    }
+  /** Result of an import; `differing`: keys that existed with other values and were left unchanged. */
+  | {
+      readonly type: 'keys-settled';
+      readonly written: number;
+      readonly already: number;
+      readonly expired: number;
+      readonly differing: readonly string[];
+      /** Keys whose values the cluster cannot read; absent if there are none. */
+      readonly rejected?: readonly string[];
+      /** Keys outside the slots of their file, which were left out; absent if there are none. */
+      readonly strayKeys?: number;
+    }
+  /** The state of a sync, four times a second. */
+  | ({ readonly type: 'sync-progress' } & SyncProgress)
+  /** The target of a sync has caught up. */
+  | ({ readonly type: 'synced' } & SyncResult)
+  /** A sync or its dry run has stopped watching the writes of a source that is no cluster. */
+  | ({ readonly type: 'usage-seen' } & SourceUsage)
+  /** The source of a cutover accepts writes; `nodes` of it refused them before. */
+  | { readonly type: 'source-released'; readonly nodes: number }
+  /** The data of a cluster was compared with its source. */
+  | ({ readonly type: 'verified' } & Verification)
+  /** The folder contains a complete backup. */
+  | { readonly type: 'backup-made'; readonly dir: string; readonly manifest: BackupManifest }
+  /** The cluster as a topology file describes it. */
+  | { readonly type: 'exported'; readonly layout: Layout }
+  /** A key was looked up. */
+  | { readonly type: 'key-located'; readonly location: KeyLocation }
+  /** A cluster was compared with a topology file. */
+  | ({ readonly type: 'compared' } & Comparison)
+  /** The keys were counted after the plan had ended, however it ended. */
+  | ({ readonly type: 'accounted' } & Account)
+  | Finished;
+
+/** The last event of an operation that did not throw. */
+export interface Finished {
+  readonly type: 'finished';
+  readonly operation:
+    | Plan['operation']
+    | 'check'
+    | 'call'
+    | 'diff'
+    | 'export'
+    | 'locate'
+    | 'wait'
+    | 'backup'
+    | 'verify';
+  /** "planned": only a plan was requested. "declined": the operator did not approve it. */
+  readonly outcome: 'done' | 'planned' | 'declined' | 'interrupted';
+  /** True if the operation succeeded and found no problem. */
+  readonly ok: boolean;
+  /** Present if `ifNotExists` or `ifExists` found nothing to do. */
+  readonly unchanged?: true;
+  /** Number of slots and keys moved. */
+  readonly slots: number;
+  readonly keys: number;
+  readonly tookMs: number;
+}
+
+export function note(message: string): TribEvent {
+  return { type: 'note', severity: 'note', message };
+}
+
+export function warning(message: string): TribEvent {
+  return { type: 'note', severity: 'warning', message };
+}
+
+/** The last event of an operation that moves nothing. */
+export function finishedWithoutMoves(
+  operation: Finished['operation'],
+  ok: boolean,
+  tookMs: number,
+): Finished {
+  return { type: 'finished', operation, outcome: 'done', ok, slots: 0, keys: 0, tookMs: Math.round(tookMs) };
+}
+
+/** The last events of an operation that found the wanted state. */
+export function unchanged(operation: Finished['operation'], state: string, tookMs: number): TribEvent[] {
+  return [
+    note(`${state} Nothing was changed.`),
+    { ...finishedWithoutMoves(operation, true, tookMs), unchanged: true },
+  ];
+}

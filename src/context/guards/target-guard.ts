@@ -1,0 +1,271 @@
+/**
+ * Guards a master while it receives keys. Holds keys back while too many are on none of its replicas, stops at the
+ * first evictions and at keys that do not arrive, and remembers which keys a failover could lose.
+ */
+
+import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
+import { byteCount } from '../../core/byte-count.ts';
+import { within } from '../../core/clock.ts';
+import { messageOf, type TribError } from '../../core/errors.ts';
+import { type Attempt, poll } from '../../core/poll.ts';
+import type { Random } from '../../core/random.ts';
+import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { parseNodes } from '../../protocol/text/nodes.ts';
+import { clusterNodes } from '../../survey/cluster-nodes.ts';
+import type { TribEvent } from '../events.ts';
+import { note } from '../events.ts';
+import { type LiveReplica, ReplicaOffsets } from './replica-offsets.ts';
+import { SpotCheck } from './spot-check.ts';
+import { keysDropped, keysEvicted, outOfMemory, ReplicasBehind } from './stops.ts';
+
+/** Limits of what was sent, but is not confirmed by a check of the master and one of its replicas. */
+const maxPendingKeys = 2000;
+const maxPendingBytes = 16_000_000;
+/** The limit near maxmemory, where each key may evict another. */
+const maxPendingKeysNearLimit = 200;
+/** The limit holds this many batches, so that sending goes on during a check. */
+const batchesPerLimit = 4;
+const checkEveryMs = 20;
+const listReplicasEveryMs = 1000;
+/** After Ctrl-C, open slots are finished only if the replicas keep up. */
+const timeoutAfterInterruptMs = 2000;
+const reportAfterMs = 1000;
+
+export interface GuardOptions extends SafetyOptions {
+  readonly mayEvict: (nodeId: string) => boolean;
+  /** About how many keys the plan gives to a node. */
+  readonly keysFor: (nodeId: string) => number;
+  readonly random: Random;
+}
+
+/** The step that waits for the guard. */
+export interface Caller {
+  readonly emit: (event: TribEvent) => void;
+  readonly signal: AbortSignal;
+  /** Aborted when a replica has replaced an end of the move. */
+  readonly lost?: AbortController | undefined;
+}
+
+export interface KeyBatch {
+  readonly database: number;
+  /** Strings are latin1. Undefined for an atomic migration. */
+  readonly keys: readonly (Buffer | string)[] | undefined;
+}
+
+interface Pending extends KeyBatch {
+  isSent: boolean;
+  /** A replication offset of the master that includes the batch. */
+  offset?: number;
+}
+
+export class TargetGuard {
+  readonly id: string;
+  readonly address: Address;
+  readonly spotCheck: SpotCheck;
+  readonly #pool: ClientPool;
+  readonly #options: GuardOptions;
+  readonly #offsets: ReplicaOffsets;
+  #pending: Pending[] = [];
+  /** The state at the last check at which the node was a master. */
+  #info: InfoFields | undefined;
+  #memory: Memory = memoryOf(new Map());
+  #replicas: readonly LiveReplica[] = [];
+  #lagBytes = 0;
+  #isMaster = true;
+  #checking: Promise<void> | undefined;
+  #checkedMs = Number.NEGATIVE_INFINITY;
+  #listedMs = Number.NEGATIVE_INFINITY;
+  #keysSinceCheck = 0;
+  #hasLostReplicas = false;
+  #behind: ReplicasBehind | undefined;
+  evictedKeys = 0;
+  /** True if keys were confirmed without a replica. */
+  wasUnreplicated = false;
+
+  constructor({ id, address }: Peer, pool: ClientPool, options: GuardOptions) {
+    this.id = id;
+    this.address = address;
+    this.#pool = pool;
+    this.#options = options;
+    this.#offsets = new ReplicaOffsets(pool);
+    this.spotCheck = new SpotCheck(() => pool.at(this), options.keysFor(id), pool.clock, options.random);
+  }
+
+  get maxBatchKeys(): number {
+    return this.#maxPendingKeys / batchesPerLimit;
+  }
+
+  get isCheckDue(): boolean {
+    return this.#nowMs - this.#checkedMs > checkEveryMs || this.#keysSinceCheck >= this.#maxPendingKeys / 2;
+  }
+
+  /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
+  get inFlight(): { readonly batches: readonly Pending[]; readonly replicationId: string | undefined } {
+    return { batches: this.#pending, replicationId: this.#info?.get('master_replid') };
+  }
+
+  /** The error if the master has evicted keys without the operator's consent. */
+  get eviction(): TribError | undefined {
+    if (this.evictedKeys === 0 || this.#options.mayEvict(this.id)) return undefined;
+    return keysEvicted(this.address, this.evictedKeys, this.#memory);
+  }
+
+  /** The error if keys that the master has acknowledged are not there. Evictions have their own. */
+  get loss(): TribError | undefined {
+    if (this.evictedKeys > 0 || !this.spotCheck.hasFoundLoss) return undefined;
+    return keysDropped(this.address, this.spotCheck);
+  }
+
+  /** The error if the master must not receive more keys. Redis's atomic import would ignore the limit. */
+  get overflow(): TribError | undefined {
+    const { usedBytes, limitBytes } = this.#memory;
+    if (this.evictedKeys > 0 || usedBytes <= limitBytes || this.#options.mayEvict(this.id))
+      return this.eviction;
+    return outOfMemory(this.address, `it uses ${byteCount(usedBytes)} of ${byteCount(limitBytes)}.`);
+  }
+
+  /** Calls `transmit` when the master may receive the batch. Throws a TribError if it never may. */
+  async send<T>(batch: KeyBatch, caller: Caller, transmit: () => Promise<T>): Promise<T> {
+    const count = batch.keys?.length ?? 0;
+    const pending: Pending = { database: batch.database, keys: batch.keys, isSent: false };
+    const startMs = this.#nowMs;
+    await this.#until(caller, () => {
+      // Anything may have changed during a pause.
+      if (this.#checkedMs < startMs - 2 * checkEveryMs) return false;
+      const stop = this.overflow ?? this.loss;
+      if (stop !== undefined) throw stop;
+      if (!this.#hasRoomFor(count)) return false;
+      this.#pending.push(pending);
+      return true;
+    });
+    try {
+      return await transmit();
+    } finally {
+      pending.isSent = true;
+      this.#keysSinceCheck += count;
+      // If it fails, the next batch has to wait for a check, and gets the error.
+      if (this.isCheckDue) this.check().catch(ifFailed(undefined));
+    }
+  }
+
+  /** Waits until a replica has all that the master has now. Throws a TribError. */
+  async settle(caller: Caller): Promise<void> {
+    const mark: Pending = { database: 0, keys: [], isSent: true };
+    this.#pending.push(mark);
+    await this.#until(caller, () => !this.#isMaster || !this.#pending.includes(mark));
+  }
+
+  /** Queries the master and its replicas, unless that is under way. Throws a ConnectionLost. */
+  check(): Promise<void> {
+    this.#checking ??= this.#check().finally(() => {
+      this.#checking = undefined;
+    });
+    return this.#checking;
+  }
+
+  get #nowMs(): number {
+    return this.#pool.clock.monotonicMs();
+  }
+
+  get #maxPendingKeys(): number {
+    const isLimited = Number.isFinite(this.#memory.limitBytes) && !this.#options.mayEvict(this.id);
+    if (isLimited && isNearLimit(this.#memory)) return maxPendingKeysNearLimit;
+    const isFree = this.#info !== undefined && !isLimited && this.#replicas.length === 0;
+    return isFree ? Number.POSITIVE_INFINITY : maxPendingKeys;
+  }
+
+  #hasRoomFor(count: number): boolean {
+    // A former master redirects the keys, and so the step learns of the failover.
+    if (!this.#isMaster || this.#pending.length === 0) return true;
+    const keys = this.#pending.reduce((sum, batch) => sum + (batch.keys?.length ?? 0), count);
+    return keys <= this.#maxPendingKeys && this.#lagBytes < maxPendingBytes;
+  }
+
+  async #until({ emit, signal, lost }: Caller, isReady: () => boolean): Promise<void> {
+    const { clock } = this.#pool;
+    const { replicaTimeoutMs = defaultReplicaTimeoutMs } = this.#options;
+    const name = formatAddress(this.address);
+    let behindSinceMs: number | undefined;
+    let isReported = false;
+    const check = async ({ count }: Attempt): Promise<boolean> => {
+      if (count > 1) await within(clock, reportAfterMs, this.check());
+      if (isReady()) return true;
+      if (lost?.signal.aborted === true)
+        throw new ConnectionLost(`The move to ${name} was ended by a failover.`);
+      // Batches that are still on their way are not the fault of a replica.
+      const isBehind = this.#pending.some(({ offset }) => offset !== undefined);
+      behindSinceMs = isBehind ? (behindSinceMs ?? this.#nowMs) : undefined;
+      const waitedMs = this.#nowMs - (behindSinceMs ?? this.#nowMs);
+      if (waitedMs > replicaTimeoutMs || (signal.aborted && waitedMs > timeoutAfterInterruptMs))
+        this.#behind ??= new ReplicasBehind(
+          this.address,
+          this.#replicas.map(({ address }) => address),
+          waitedMs,
+        );
+      if (this.#behind !== undefined) throw this.#behind;
+      if (waitedMs > reportAfterMs && !isReported) {
+        isReported = true;
+        const reason = `waiting up to ${replicaTimeoutMs / 1000} s for a replica of ${name} to catch up`;
+        emit({ type: 'retrying', node: this.address, reason });
+      }
+      return false;
+    };
+    await poll(check, { clock, pauseMs: (pauses) => Math.min(pauses - 1, checkEveryMs) });
+    if (!this.#hasLostReplicas) return;
+    this.#hasLostReplicas = false;
+    emit(note(`${name} no longer has a live replica.`));
+  }
+
+  async #check(): Promise<void> {
+    const sent = this.#pending.filter(({ isSent }) => isSent);
+    this.#keysSinceCheck = 0;
+    const info = await this.#askMaster();
+    this.#isMaster = info.get('role') !== 'slave';
+    const memory = memoryOf(info);
+    // A restart or CONFIG RESETSTAT resets the counter.
+    if (Number.isFinite(this.#checkedMs))
+      this.evictedKeys += Math.max(0, memory.evictedKeys - this.#memory.evictedKeys);
+    this.#memory = memory;
+    if (this.#isMaster) await this.#confirm(sent, info);
+    this.#checkedMs = this.#nowMs;
+  }
+
+  async #askMaster(): Promise<InfoFields> {
+    const questions = ['memory', 'stats', 'replication'].map((section) => ['INFO', section]);
+    const lists = this.#nowMs - this.#listedMs > listReplicasEveryMs;
+    const replies = await this.#pool
+      .at(this)
+      .callAllOrFail(lists ? [...questions, clusterNodes] : questions)
+      .catch((cause: unknown) => {
+        // Steps treat a master that is busy or loading like one that is restarting: they try again.
+        throw new ConnectionLost(messageOf(cause), { cause });
+      });
+    if (lists) {
+      const lines = parseNodes(String(replies.pop()));
+      this.#listedMs = this.#nowMs;
+      if (this.#options.ignoreLaggingReplicas !== true) this.#offsets.learn(this.id, lines);
+    }
+    return parseInfo(replies.join('\n'));
+  }
+
+  /** Forgets the batches that a replica has. `sent`: those that the master had before it reported `info`. */
+  async #confirm(sent: readonly Pending[], info: InfoFields): Promise<void> {
+    const offset = infoNumber(info, 'master_repl_offset') ?? 0;
+    const isNewStream = info.get('master_replid') !== this.#info?.get('master_replid');
+    for (const batch of sent) if (isNewStream || batch.offset === undefined) batch.offset = offset;
+    const replicas = await this.#offsets.ask(info);
+    const isAlone = replicas.length === 0;
+    const confirmed = isAlone ? offset : Math.max(...replicas.map((replica) => replica.offset));
+    this.#hasLostReplicas ||= isAlone && this.#replicas.length > 0;
+    this.wasUnreplicated ||= isAlone && sent.some(({ keys }) => keys?.length !== 0);
+    this.#info = info;
+    this.#replicas = replicas;
+    this.#lagBytes = offset - confirmed;
+    this.#pending = this.#pending.filter((batch) => batch.offset === undefined || batch.offset > confirmed);
+  }
+}

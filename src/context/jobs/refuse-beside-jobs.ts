@@ -1,0 +1,50 @@
+/** Refuses to move slots while another trib process changes slots of the same cluster, and names that process. */
+
+import { findProblems } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import { Conflict } from './conflict.ts';
+import type { JobContext } from './job.ts';
+import { describeJob } from './job-text.ts';
+import type { Answer } from './messages.ts';
+import { askJobs } from './running-jobs.ts';
+
+/** Other jobs that change slots of the cluster. Never throws. */
+export async function otherSlotJobs(
+  { pool, clock, jobId }: JobContext,
+  topology: Topology,
+): Promise<readonly Answer[]> {
+  const masters = answeringMasters(topology);
+  const answers = await askJobs(pool, masters, clock);
+  return answers.filter(({ job, slots }) => job.id !== jobId && slots.length > 0);
+}
+
+/** Throws a TribError ("unsafe") if there is such a job. */
+export async function refuseBesideJobs(context: JobContext, topology: Topology): Promise<void> {
+  const jobs = await otherSlotJobs(context, topology);
+  if (jobs.length > 0) throw jobsRunning(jobs, topology, context.clock.nowMs());
+}
+
+export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
+  const seed = seedsOf(topology);
+  return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
+    hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: trib pace ${seed}`,
+  });
+}
+
+/**
+ * Replaces a refusal because of open slots by one that names the running job, if a job has them open: then there is
+ * nothing to repair. Returns other errors unchanged.
+ */
+export async function nameJobsIn(error: unknown, context: JobContext, topology: Topology): Promise<unknown> {
+  if (!(error instanceof TribError) || error.code !== 'unsafe') return error;
+  const errors = findProblems(topology).filter(({ severity }) => severity === 'error');
+  const isOfMoves = errors.every(({ kind }) => kind === 'open-slots' || kind === 'disagreement');
+  if (errors.length === 0 || !isOfMoves) return error;
+  return refuseBesideJobs(context, topology).then(
+    () => error,
+    (refusal: unknown) => refusal,
+  );
+}

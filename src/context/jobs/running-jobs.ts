@@ -1,0 +1,110 @@
+/**
+ * Finds trib processes that change a cluster, on any machine. Each listens on a Pub/Sub channel of the cluster and
+ * answers there (listener.ts), so a killed process leaves nothing to clean up.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { Subscription } from '../../client/subscription.ts';
+import { type Clock, within } from '../../core/clock.ts';
+import { compareTexts } from '../../core/compare-texts.ts';
+import { systemRandom } from '../../core/random.ts';
+import {
+  type Answer,
+  answersPrefix,
+  encodeQuestion,
+  jobsChannel,
+  type PaceChange,
+  parseAnswer,
+  type RunningJob,
+} from './messages.ts';
+
+/** A job whose host has lost its network may still be subscribed, but does not answer. */
+const answerTimeoutMs = 1000;
+
+/**
+ * The jobs that run on a cluster, oldest first. If there are none, this takes one short command per node. `nodes`:
+ * the masters; jobs listen on all of them. Never throws: misses unreachable jobs, and all jobs if the user may not
+ * access the channel.
+ */
+export async function runningJobs(
+  pool: ClientPool,
+  nodes: readonly Peer[],
+  clock: Clock,
+): Promise<readonly RunningJob[]> {
+  return (await askJobs(pool, nodes, clock)).map(({ job }) => job);
+}
+
+/** Like `runningJobs`, with the full answers. With `change`, each job first changes its pace. */
+export async function askJobs(
+  pool: ClientPool,
+  nodes: readonly Peer[],
+  clock: Clock,
+  change?: PaceChange,
+): Promise<readonly Answer[]> {
+  const counts = await countAll(pool, nodes, clock);
+  const most = Math.max(0, ...counts);
+  const node = nodes[counts.indexOf(most)];
+  if (most === 0 || node === undefined) return [];
+  const answers = await exchange(pool, node, clock, most, change).catch(ifFailed([] as Answer[]));
+  return answers.sort((a, b) => compareTexts(a.job.startedAt, b.job.startedAt));
+}
+
+/**
+ * True if a job listens but does not answer: it is suspended, or its host has lost its network. A killed job does not
+ * listen.
+ */
+export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<boolean> {
+  const answers = await askJobs(pool, nodes, clock);
+  return Math.max(0, ...(await countAll(pool, nodes, clock))) > answers.length;
+}
+
+function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<number[]> {
+  return Promise.all(nodes.map((node) => countListeners(pool, node, clock)));
+}
+
+/** 0 if the node does not answer. */
+async function countListeners(pool: ClientPool, node: Peer, clock: Clock): Promise<number> {
+  const asking = pool.at(node).call(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs });
+  // Connecting to an unreachable node can take longer than the timeout of the command.
+  const reply = await within(clock, answerTimeoutMs, asking.catch(ifFailed(null)));
+  return Array.isArray(reply) ? Number(reply[1]) || 0 : 0;
+}
+
+/** The answers of `count` jobs, or of those that answer in time. Throws a TribError. */
+async function exchange(
+  pool: ClientPool,
+  node: Peer,
+  clock: Clock,
+  count: number,
+  change: PaceChange | undefined,
+): Promise<Answer[]> {
+  const answerTo = answersPrefix + systemRandom.hex(24);
+  const answers = new Map<string, Answer>();
+  let complete = (): void => {};
+  const all = new Promise<void>((resolve) => {
+    complete = resolve;
+  });
+  const subscription = await Subscription.open(pool.at(node, 'answers of jobs'), {
+    clock,
+    channel: answerTo,
+    timeoutMs: answerTimeoutMs,
+    onMessage: (message) => {
+      const answer = parseAnswer(String(message));
+      if (answer !== undefined) answers.set(answer.job.id, answer);
+      if (answers.size >= count) complete();
+    },
+    onLost: complete,
+  });
+  const timer = clock.after(answerTimeoutMs, complete);
+  try {
+    const question = encodeQuestion({ answerTo, ...(change === undefined ? {} : { change }) });
+    await pool.at(node).callOrFail(['PUBLISH', jobsChannel, question], { timeoutMs: answerTimeoutMs });
+    await all;
+  } finally {
+    timer.cancel();
+    subscription.close();
+  }
+  return [...answers.values()];
+}

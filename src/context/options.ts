@@ -1,0 +1,46 @@
+/** Defines the options common to all operations. */
+
+import type { ClientOptions } from '../client/node-client.ts';
+import type { TlsSettings } from '../client/tls.ts';
+import type { Topology } from '../cluster/topology.ts';
+import type { Clock } from '../core/clock.ts';
+import type { Random } from '../core/random.ts';
+import type { Plan, SafetyOptions } from '../plan/plan.ts';
+import type { Address, Credentials } from '../protocol/text/addresses.ts';
+import type { RestartMeans } from './restarts.ts';
+import type { Pace } from './throttle/pace.ts';
+
+export interface OperationOptions extends SafetyOptions, RestartMeans {
+  readonly credentials?: Credentials | undefined;
+  /** Credentials of the external server from which keys are imported. */
+  readonly sourceCredentials?: Credentials | undefined;
+  /** For the source of a sync or a comparison. False: without TLS. Default: as `tls`. */
+  readonly sourceTls?: TlsSettings | false | undefined;
+  /** Undefined: connect without TLS. */
+  readonly tls?: TlsSettings | undefined;
+  readonly client?: Partial<ClientOptions>;
+  readonly clock?: Clock;
+  readonly random?: Random;
+  /** Aborted: finish work in progress and leave the rest. */
+  readonly signal?: AbortSignal | undefined;
+  /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
+  readonly allowDataLoss?: boolean | undefined;
+  /** Stop after the plan. */
+  readonly dryRun?: boolean;
+  /** Called with the plan before any change; without it the plan is approved. */
+  readonly approve?: ((plan: Plan, topology: Topology) => Promise<boolean>) | undefined;
+  /**
+   * Saves the plan before its first effect, or the plan of a dry run if requested. Returns the file name if it should
+   * be reported.
+   */
+  readonly savePlan?: ((plan: Plan) => Promise<string | undefined>) | undefined;
+  readonly joinTimeoutMs?: number | undefined;
+  /** Changes the pace of running moves. Each operation needs its own. In a context: undefined for work that must not wait. */
+  readonly pace?: Pace | undefined;
+}
+
+/** For operations on an existing cluster. */
+export interface SeededOptions extends OperationOptions {
+  /** Nodes of the cluster, tried in order. */
+  readonly seeds: readonly Address[];
+}

@@ -1,0 +1,247 @@
+/**
+ * Accounts for the keys of a plan after it has ended: counts them, and reports those that evictions, failed targets or
+ * anything else have cost. What cannot be decided is a doubt, not a success.
+ */
+
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { memoryOf } from '../../cluster/memory.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { answeringMasters } from '../../cluster/slot-facts.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { Guards } from '../../context/guards/guards.ts';
+import { keysEvicted } from '../../context/guards/stops.ts';
+import type { KeyBatch } from '../../context/guards/target-guard.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Account } from '../../plan/reports.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
+import { type Facts, type Flow, isWritten } from '../preflight/facts.ts';
+import { mayEvict } from '../preflight/room.ts';
+import type { Tally } from '../tally.ts';
+import { batchesAtRisk, findMissing } from './in-flight.ts';
+import { examineKeys } from './observe.ts';
+import { type Counts, Recount } from './recount.ts';
+import { areContinuous, callsBetween } from './removals.ts';
+import type { StayingKeys } from './staying-keys.ts';
+
+/** What a plan has recorded while it ran. */
+export interface Records {
+  readonly tally: Tally;
+  readonly guards: Guards;
+  readonly staying: StayingKeys;
+}
+
+/** Yields the account if the plan carries keys. Returns the losses that the operator has not accepted. */
+export async function* accountForKeys(
+  facts: Facts,
+  records: Records,
+  pool: ClientPool,
+): AsyncGenerator<TribEvent, TribError[]> {
+  const { tally, guards } = records;
+  // A master that was not replaced has sent nothing.
+  const flows = facts.flows.filter(
+    (flow) => isWritten(flow) || (flow.way === 'take-over' && tally.isComplete),
+  );
+  if (flows.length === 0) return [];
+  const recount = new Recount(facts, pool.withoutRetries());
+  try {
+    await Promise.all(guards.all.map(({ spotCheck }) => spotCheck.settle()));
+    const counts = await recount.count(flows, tally);
+    const evictions = await findEvictions(flows, facts, guards, recount);
+    const evicted = evictions.reduce((sum, { keys }) => sum + keys, 0);
+    // A sync copies again what a target has lost, and compares both sides itself.
+    const { losses, ...found } =
+      facts.plan.operation === 'sync'
+        ? { losses: [], missing: [] }
+        : await findLosses({ flows, counts, evicted }, facts, records, recount);
+    const { shortfall: _, ...numbers } = counts;
+    yield { type: 'accounted', ...numbers, evicted, ...found };
+    return [...evictions.flatMap(({ loss }) => loss ?? []), ...losses];
+  } finally {
+    recount.pool.close();
+  }
+}
+
+interface Counted {
+  readonly flows: readonly Flow[];
+  readonly counts: Counts;
+  readonly evicted: number;
+}
+
+type Losses = Pick<Account, 'missing' | 'doubt'> & { readonly losses: readonly TribError[] };
+
+async function findLosses(
+  counted: Counted,
+  facts: Facts,
+  records: Records,
+  recount: Recount,
+): Promise<Losses> {
+  const { flows, counts } = counted;
+  const { tally, guards, staying } = records;
+  const ofFailures = await lossesOfFailures(counted, facts, records, recount);
+  if (ofFailures.losses.length > 0 || counts.sent === 0 || !flows.some(isWritten)) return ofFailures;
+  const isAbsent = guards.all.every(({ spotCheck }) => spotCheck.present.length <= spotCheck.missing.length);
+  if (isAbsent && (await wentElsewhere(counts, flows, recount)))
+    return { losses: [sentElsewhere(counts.sent)], missing: [] };
+
+  const ended = { flows: flows.filter(isWritten), counts, guards: guards.all, staying, tookMs: tally.tookMs };
+  const { verdict, missing } = await examineKeys(ended, recount);
+  const dropped = guards.all.flatMap(({ loss }) => loss ?? []);
+  if (dropped.length === 0 && verdict.is === 'complete') return { losses: [], missing: [] };
+  if (dropped.length === 0 && verdict.is !== 'lost' && 'why' in verdict) {
+    const examples = missing.length === 0 ? '' : ` Check, for example: ${missing.slice(0, 3).join(', ')}`;
+    return { losses: [], missing: [], doubt: `${verdict.why}${examples}` };
+  }
+  const messages = [
+    ...dropped.map(({ message }) => message),
+    ...(verdict.is === 'lost' ? [`*** ${verdict.why}`] : []),
+  ];
+  const names = missing.length === 0 ? [] : ['The sample lacks these keys:', ...keyLines(missing)];
+  const hint = dropped[0]?.hint ?? remedyFor(flows);
+  return { losses: [new TribError('failed', [...messages, ...names].join('\n'), { hint })], missing };
+}
+
+async function lossesOfFailures(
+  { flows, counts, evicted }: Counted,
+  facts: Facts,
+  { tally, guards }: Records,
+  recount: Recount,
+): Promise<Losses> {
+  const failures = await findFailures(flows, guards, recount);
+  const batches = failures.flatMap((failure) => failure.batches);
+  const missing =
+    batches.length === 0 ? [] : await findMissing(batches, await recount.topology(), recount.pool);
+  const failed = failures.map(({ name }) => name).join(', ');
+  const unnamed = counts.shortfall - evicted - missing.length;
+  const losses: TribError[] = [];
+  const lost = (...lines: string[]): number =>
+    losses.push(new TribError('failed', lines.join('\n'), { hint: remedyFor(flows) }));
+  const unless = 'They are lost, unless clients have deleted them or they have expired';
+  if (missing.length > 0)
+    lost(
+      `*** ${missing.length} keys that were in flight when ${failed} failed are missing. ${unless}:`,
+      ...keyLines(missing),
+    );
+  if (unnamed > 0 && batches.some(({ keys }) => keys === undefined))
+    lost(
+      `*** ${failed} failed or restarted, and ${unnamed} keys that it had received are missing. ${unless}.`,
+    );
+  else if (tally.isComplete && counts.found === null && failures.some(({ isGone }) => isGone))
+    losses.push(unverified(failed, facts));
+  return { losses, missing };
+}
+
+async function findEvictions(
+  flows: readonly Flow[],
+  { plan }: Facts,
+  guards: Guards,
+  recount: Recount,
+): Promise<{ readonly keys: number; readonly loss: TribError | undefined }[]> {
+  const written = guards.all.map(async (guard) => {
+    if ((await recount.infoAt(guard)) !== undefined) await guard.check().catch(ifFailed(undefined));
+    return { keys: guard.evictedKeys, loss: guard.eviction };
+  });
+  // A replica ignores its limit, and evicts as soon as it is the master.
+  const promoted = flows
+    .filter((flow) => !isWritten(flow))
+    .map(async ({ target: { id, address, info } }) => {
+      const memory = memoryOf((await recount.infoAt({ id, address })) ?? info);
+      const keys = Math.max(0, memory.evictedKeys - memoryOf(info).evictedKeys);
+      return {
+        keys,
+        loss: keys === 0 || mayEvict(plan, id) ? undefined : keysEvicted(address, keys, memory),
+      };
+    });
+  return Promise.all([...written, ...promoted]);
+}
+
+/** A target that has failed or restarted, with the keys that this may have cost. */
+interface Failure {
+  readonly name: string;
+  readonly batches: readonly KeyBatch[];
+  /** It does not answer, and no replica has replaced it. */
+  readonly isGone: boolean;
+}
+
+async function findFailures(flows: readonly Flow[], guards: Guards, recount: Recount): Promise<Failure[]> {
+  const failures = guards.all.map(async (guard): Promise<Failure[]> => {
+    const name = formatAddress(guard.address);
+    const now = await recount.infoAt(guard);
+    const before = flows.find(({ target }) => target.name === name)?.target.info ?? now;
+    const isSameProcess = now?.get('run_id') === before?.get('run_id');
+    if (now?.get('role') === 'master')
+      return isSameProcess ? [] : [{ name, batches: [{ database: 0, keys: undefined }], isGone: false }];
+    const topology = await recount.topology();
+    const masters = await Promise.all(answeringMasters(topology).map((node) => recount.infoAt(node)));
+    const batches = batchesAtRisk(
+      guard,
+      isSameProcess ? now : undefined,
+      masters.filter((info) => info !== undefined),
+    );
+    const node = topology.nodes.find(({ address }) => formatAddress(address) === name);
+    return [{ name, batches, isGone: now === undefined && node?.slotCount !== 0 }];
+  });
+  return (await Promise.all(failures)).flat();
+}
+
+/** True if the targets of an import have executed far fewer RESTORE commands than its source has sent. */
+async function wentElsewhere(
+  { sent, shortfall }: Counts,
+  flows: readonly Flow[],
+  recount: Recount,
+): Promise<boolean> {
+  if (shortfall === 0 || !flows.every(({ way }) => way === 'import')) return false;
+  let restored = 0;
+  for (const { target } of flows) {
+    const now = (await recount.infoAt(target)) ?? new Map();
+    if (!areContinuous(target.info, now)) return false;
+    restored += callsBetween(target.info, now).get('restore') ?? 0;
+  }
+  return restored * 2 < sent;
+}
+
+function sentElsewhere(sent: number): TribError {
+  return new TribError(
+    'failed',
+    `*** The source has sent ${sent} keys, but the cluster did not receive them.`,
+    {
+      hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
+    },
+  );
+}
+
+function remedyFor(flows: readonly Flow[]): string {
+  return flows.every(
+    ({ step }) => step.kind === 'restore-files' || (step.kind === 'import-keys' && step.copy),
+  )
+    ? 'Run the command again to copy them.'
+    : 'A backup, or the files of a failed node, may have them. Copy those files before you start that node again.';
+}
+
+function unverified(failed: string, { plan }: Facts): TribError {
+  return new TribError(
+    'failed',
+    `${failed} no longer answers, so the keys that it received cannot be counted.`,
+    {
+      hint: `See trib check ${seedsOf(plan)}`,
+    },
+  );
+}
+
+/** The error with which a plan ends: the one that stopped it, if any, followed by the losses. */
+export function withLosses(failure: unknown, losses: readonly TribError[]): unknown {
+  if (losses.length === 0) return failure;
+  // A guard that stopped the plan has reported the same loss, with an older count.
+  const isRepeated = (error: TribError): boolean =>
+    losses.some(({ hint = '' }) => error.hint?.startsWith(hint));
+  const stops = failure instanceof TribError ? [failure] : [];
+  const messages = [...stops.filter((stop) => !isRepeated(stop)), ...losses].map(({ message }) => message);
+  // The step that stopped knew of no loss.
+  const hints = new Set(
+    [...losses, ...stops].flatMap(
+      ({ hint }) => hint?.replaceAll(', and no key is lost', '').split('\n') ?? [],
+    ),
+  );
+  return new TribError('failed', messages.join('\n'), { hint: [...hints].join('\n'), cause: failure });
+}

@@ -1,0 +1,54 @@
+/** Looks for the keys that no replica was known to have when their master failed. Only reads. */
+import { ifFailed } from '../../client/command.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import type { KeyBatch, TargetGuard } from '../../context/guards/target-guard.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
+import { keyName } from '../../steps/import-keys/migrator.ts';
+import { routerOf } from '../../survey/key-router.ts';
+
+/**
+ * The batches that the successor of the guard's master may lack. `former` and `masters`: INFO of that master, if it
+ * answers, and of the present ones.
+ */
+export function batchesAtRisk(
+  guard: TargetGuard,
+  former: InfoFields | undefined,
+  masters: readonly InfoFields[],
+): KeyBatch[] {
+  const { batches, replicationId } = guard.inFlight;
+  const continues = (info: InfoFields | undefined): boolean => info?.get('master_replid2') === replicationId;
+  // Where the successor continued the stream.
+  const end = infoNumber(masters.find(continues) ?? new Map(), 'second_repl_offset') ?? 0;
+  // After a manual failover the former master has nothing beyond that, or it continues the same stream.
+  const isSameStream = former?.get('master_replid') === replicationId;
+  const formerEnd = (isSameStream ? former && infoNumber(former, 'master_repl_offset') : undefined) ?? end;
+  if (continues(former) || formerEnd < end) return [];
+  const unnamed = guard.wasUnreplicated ? [{ database: 0, keys: undefined }] : [];
+  return [...unnamed, ...batches.filter(({ offset = end }) => offset >= end)];
+}
+
+/** Names the keys that the cluster does not have. Leaves out those whose masters do not answer. */
+export async function findMissing(
+  batches: readonly KeyBatch[],
+  topology: Topology,
+  pool: ClientPool,
+): Promise<string[]> {
+  const router = routerOf(topology);
+  const isMissing = async (database: number, key: Buffer): Promise<boolean> => {
+    const slot = keySlot(key.latin1Slice());
+    const owner = router.of(slot);
+    if (owner === undefined || nodeById(topology, owner.id)?.view === undefined) return false;
+    const asking = router.visit(slot, owner, pool.clock, async (node, isAsking) => {
+      const commands = [...(isAsking ? [['ASKING']] : []), ['EXISTS', key]];
+      return (await pool.at(node).in(database).pipeline(commands)).at(-1);
+    });
+    return (await asking.catch(ifFailed(undefined))) === 0;
+  };
+  const keys = batches.flatMap(({ database, keys: own = [] }) =>
+    own.map((key) => ({ database, key: typeof key === 'string' ? Buffer.from(key, 'latin1') : key })),
+  );
+  const missing = await Promise.all(keys.map(({ database, key }) => isMissing(database, key)));
+  return [...new Set(keys.filter((_, index) => missing[index]).map(keyName))];
+}

@@ -1,0 +1,97 @@
+/** Collects what decides whether the keys of a plan are complete: samples, counts and statistics. Only reads. */
+import type { NodeClient } from '../../client/node-client.ts';
+import { shareOf } from '../../context/guards/spot-check.ts';
+import type { TargetGuard } from '../../context/guards/target-guard.ts';
+import { delay } from '../../core/clock.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { infoVolatileKeys } from '../../protocol/text/info.ts';
+import { keyName } from '../../steps/import-keys/migrator.ts';
+import { askPresence, type Presence, type SeenKey } from '../../survey/key-presence.ts';
+import { type Flow, type Server, serversOf } from '../preflight/facts.ts';
+import { judgeKeys, type TargetSample, type Verdict } from './judge.ts';
+import { askInfo, type Counts, type Recount } from './recount.ts';
+import { askRemovals, type Removals, unknownRemovals } from './removals.ts';
+import { countVanished, type StayingKeys } from './staying-keys.ts';
+
+/** The longest wait to see whether keys go on vanishing, and how much slower they may do so. */
+const longestWatchMs = 1000;
+const slowerBy = 3;
+
+export interface Ended {
+  readonly flows: readonly Flow[];
+  readonly counts: Counts;
+  readonly guards: readonly TargetGuard[];
+  readonly staying: StayingKeys;
+  readonly tookMs: number;
+}
+
+/** `missing`: names of sampled keys that the targets lack. */
+export async function examineKeys(
+  { flows, counts, guards, staying, tookMs }: Ended,
+  recount: Recount,
+): Promise<{ readonly verdict: Verdict; readonly missing: readonly string[] }> {
+  const checkOn = async (guard: TargetGuard, keys: readonly SeenKey[]): Promise<Presence> => {
+    const master = keys.length === 0 ? guard : ((await recount.masterOf(guard)) ?? guard);
+    return askPresence(recount.pool.at(master), keys, recount.pool.clock, true);
+  };
+  const checks = await Promise.all(
+    guards.map(async (guard) => {
+      const { present, missing } = guard.spotCheck;
+      const [later, again] = await Promise.all([checkOn(guard, present), checkOn(guard, missing)]);
+      return { guard, later, missing: [...again.missing, ...again.unknown, ...later.missing] };
+    }),
+  );
+  const servers = serversOf(flows);
+  const missing = [...new Set(checks.flatMap((check) => check.missing).map(keyName))];
+  const hasLack = missing.length > 0 || counts.shortfall > 0;
+  const verdict = judgeKeys({
+    ...counts,
+    shortfall: counts.shortfall > 0 && (await recount.isExact(flows)) ? counts.shortfall : 0,
+    missing: missing.length,
+    samples: checks.map(({ guard, later }) => sampleOf(guard, later)),
+    staying: await countVanished(hasLack ? staying : new Map(), recount.pool),
+    // The statistics must be newer than the counts and the checks.
+    removals: await askAllRemovals(servers, recount),
+    volatile: servers.reduce((sum, { info }) => sum + infoVolatileKeys(info), 0),
+  });
+  if (verdict.is !== 'vanishing') return { verdict, missing };
+
+  // Applications may use the keys of these slots differently from the others, as for a queue.
+  const watchMs = Math.min(tookMs, longestWatchMs);
+  await delay(recount.pool.clock, watchMs);
+  const next = await Promise.all(checks.map(({ guard, later }) => checkOn(guard, later.present)));
+  const [since, before] = [next, checks.map(({ later }) => later)].map(
+    (all) => all.flatMap((one) => one.missing).length,
+  );
+  const continues = ((since ?? 0) * slowerBy * tookMs) / watchMs >= (before ?? 0);
+  return { verdict: continues ? { is: 'complete' } : verdict, missing };
+}
+
+function sampleOf({ address, spotCheck, evictedKeys }: TargetGuard, later: Presence): TargetSample {
+  const { arrivals, control, present, isDenied } = spotCheck;
+  const answered = later.present.length + later.missing.length + later.unknown.length;
+  return {
+    name: formatAddress(address),
+    arrivals,
+    control,
+    // A cache may evict the keys that have just arrived first.
+    later: { ...shareOf(later), ...(evictedKeys > 0 && { missing: 0 }) },
+    expired: present.length - answered,
+    isDenied,
+  };
+}
+
+async function askAllRemovals(servers: readonly Server[], recount: Recount): Promise<Removals> {
+  const asking = servers.map(async (server) => {
+    const ask = async (client: NodeClient): Promise<Removals> =>
+      askRemovals(client, server.info, (await askInfo(client)) ?? new Map());
+    return (
+      (await (server.id === '' ? recount.askSource(ask) : ask(recount.pool.at(server)))) ?? unknownRemovals
+    );
+  });
+  const all = await Promise.all(asking);
+  return {
+    counted: all.reduce((sum, { counted }) => sum + counted, 0),
+    isBound: all.every(({ isBound }) => isBound),
+  };
+}

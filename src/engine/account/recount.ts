@@ -1,0 +1,194 @@
+/** Counts the keys of a plan on its servers after it has ended. Only reads, and never fails: null means unknown. */
+
+import { ifFailed } from '../../client/command.ts';
+import type { NodeClient } from '../../client/node-client.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { slotsInDoubt } from '../../cluster/slot-facts.ts';
+import { slotHolders, type Topology } from '../../cluster/topology.ts';
+import { getOrAdd } from '../../core/collections.ts';
+import { masterNow, shardsIn } from '../../plan/shards.ts';
+import { databasesOfStep } from '../../plan/steps/import-keys.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { type InfoFields, infoDatabases, infoKeyCount, parseInfo } from '../../protocol/text/info.ts';
+import { poolOfSource } from '../../steps/import-keys/source.ts';
+import { serverOfPlan } from '../../survey/addresses.ts';
+import { countKeys } from '../../survey/slot-keys.ts';
+import { surveyNow } from '../../survey/survey.ts';
+import type { Facts, Flow, Server } from '../preflight/facts.ts';
+import type { Tally } from '../tally.ts';
+
+const replyTimeoutMs = 5000;
+
+export interface Counts {
+  readonly sent: number;
+  readonly found: number | null;
+  readonly leftOnSource: number | null;
+  readonly onSource?: number;
+  /** How many keys the targets have fewer than were sent, summed by slot if slots moved. */
+  readonly shortfall: number;
+}
+
+export class Recount {
+  readonly pool: ClientPool;
+  readonly #facts: Facts;
+  readonly #infos = new Map<string, Promise<InfoFields | undefined>>();
+  #topology: Promise<Topology> | undefined;
+
+  constructor(facts: Facts, pool: ClientPool) {
+    this.#facts = facts;
+    this.pool = pool;
+  }
+
+  /** The INFO of a node at the first call; undefined if it does not answer. */
+  infoAt(node: Peer): Promise<InfoFields | undefined> {
+    return getOrAdd(this.#infos, node.id, () => askInfo(this.pool.at(node)));
+  }
+
+  /** Only needed after a failover or a shortfall. */
+  topology(): Promise<Topology> {
+    const { topology } = this.#facts;
+    this.#topology ??= surveyNow(topology, this).catch(ifFailed({ ...topology, nodes: [] }));
+    return this.#topology;
+  }
+
+  count(flows: readonly Flow[], tally: Tally): Promise<Counts> {
+    if (this.#facts.plan.operation === 'sync') return this.#countCluster(tally);
+    const moves = flows.filter(({ step }) => 'slots' in step);
+    return moves.length > 0 ? this.#countSlots(moves, tally) : this.#countNodes(flows, tally);
+  }
+
+  async #countSlots(flows: readonly Flow[], { sentKeys, sentBySlot, movedSlots }: Tally): Promise<Counts> {
+    // A repair may send keys of one slot from several nodes.
+    const uncounted = new SlotSet(sentBySlot.keys());
+    const counts = await Promise.all(
+      flows.map(async ({ step, source, target }) => {
+        const slots = 'slots' in step ? [...SlotSet.fromRanges(step.slots)] : [];
+        const sent = slots.filter((slot) => uncounted.delete(slot) && sentBySlot.get(slot) !== 0);
+        const [found, left] = await Promise.all([
+          this.#countOn(target, sent),
+          this.#countOn(
+            source,
+            slots.filter((slot) => !movedSlots.has(slot)),
+          ),
+        ]);
+        const lacking = found?.map((keys, index) =>
+          Math.max(0, (sentBySlot.get(sent[index] ?? 0) ?? 0) - keys),
+        );
+        return { found: found && sumOf(found), left: left && sumOf(left), shortfall: sumOf(lacking ?? []) };
+      }),
+    );
+    return {
+      sent: sentKeys,
+      found: sumOf(counts.map(({ found }) => found)),
+      leftOnSource: sumOf(counts.map(({ left }) => left)),
+      shortfall: sumOf(counts.map(({ shortfall }) => shortfall)) ?? 0,
+    };
+  }
+
+  async #countOn(server: Server | undefined, slots: readonly number[]): Promise<number[] | null> {
+    if (slots.length === 0) return [];
+    const master = server && (await this.masterOf(server));
+    return master === undefined ? null : countKeys(this.pool.at(master), slots).catch(ifFailed(null));
+  }
+
+  /** A sync overwrites and deletes keys, and its target may have other masters by now. */
+  async #countCluster({ sentKeys, onSource }: Tally): Promise<Counts> {
+    const infos = await Promise.all(slotHolders(await this.topology()).map((node) => this.infoAt(node)));
+    const found =
+      infos.length === 0
+        ? null
+        : sumOf(infos.map((info) => (info === undefined ? null : infoKeyCount(info))));
+    return {
+      sent: sentKeys,
+      found,
+      leftOnSource: null,
+      ...(onSource !== null && { onSource }),
+      shortfall: 0,
+    };
+  }
+
+  /** Imported keys are in all slots, among others, so only the growth of the masters shows them. */
+  async #countNodes(flows: readonly Flow[], tally: Tally): Promise<Counts> {
+    const counts = await Promise.all(
+      flows.map(async ({ target }) => {
+        const master = await this.masterOf(target);
+        const info = master && (await this.infoAt(master));
+        return info === undefined ? null : infoKeyCount(info);
+      }),
+    );
+    const total = sumOf(counts);
+    if (flows.every(({ way }) => way === 'take-over'))
+      return {
+        sent: sumOf(flows.map(({ keys }) => keys)) ?? 0,
+        found: total,
+        leftOnSource: null,
+        shortfall: 0,
+      };
+    const before = sumOf(flows.map(({ target }) => infoKeyCount(target.info))) ?? 0;
+    const { options, cacheIds = [] } = this.#facts.plan;
+    const displaces =
+      before > 0 && (options.replace || options.allowEviction === true || cacheIds.length > 0);
+    const found = total === null || displaces ? null : Math.max(0, total - before);
+    const sent = tally.sentKeys;
+    const shortfall = Math.max(0, sent - (found ?? total ?? sent));
+    return { sent, found, leftOnSource: await this.#leftOfImport(), shortfall };
+  }
+
+  async #leftOfImport(): Promise<number | null> {
+    const [step] = stepsOf(this.#facts.plan.steps, 'import-keys');
+    if (step === undefined || step.copy) return null;
+    const info = await this.askSource(askInfo);
+    if (info === undefined) return null;
+    const imported = infoDatabases(info).filter(({ database }) => databasesOfStep(step).includes(database));
+    return sumOf(imported.map(({ keys }) => keys));
+  }
+
+  /** True if the targets must have every key that was counted as sent, unless their statistics explain its absence. */
+  async isExact(flows: readonly Flow[]): Promise<boolean> {
+    if (flows.every(({ step }) => step.kind === 'move-slots')) return true;
+    const { plan, topology } = this.#facts;
+    // A key that SCAN lists twice would be replaced twice.
+    if (plan.operation !== 'import' || plan.options.replace) return false;
+    // Another run may have moved keys to other masters, which no statistics show.
+    const slotsOf = (cluster: Topology): string =>
+      slotHolders(cluster)
+        .map(({ id, slots }) => id + formatRanges(slots))
+        .sort()
+        .join();
+    const now = await this.topology();
+    return slotsOf(now) === slotsOf(topology) && slotsInDoubt(now).size === 0;
+  }
+
+  /** Undefined if the plan is no import, or its source does not answer. */
+  async askSource<T>(ask: (client: NodeClient) => Promise<T>): Promise<T | undefined> {
+    const [step] = stepsOf(this.#facts.plan.steps, 'import-keys');
+    if (step === undefined) return undefined;
+    const sources = poolOfSource(this.pool, this.#facts.options);
+    return serverOfPlan(sources, step.source, step.sourceId)
+      .then((source) => ask(sources.at(source)), ifFailed(undefined))
+      .finally(() => sources.close());
+  }
+
+  /** The server or its successor; undefined if its shard has no master that answers. */
+  async masterOf(server: Peer): Promise<Peer | undefined> {
+    if ((await this.infoAt(server))?.get('role') === 'master') return server;
+    const { id, address } = server;
+    const { plan, topology } = this.#facts;
+    const replicas = topology.nodes.filter(({ masterId }) => masterId === id);
+    const master = { id, address, busPort: 0 };
+    const successor = masterNow(master, await this.topology(), [...shardsIn(plan), { master, replicas }]);
+    return successor.id === id ? undefined : successor;
+  }
+}
+
+export function askInfo(client: NodeClient): Promise<InfoFields | undefined> {
+  return client
+    .callAllOrFail([['INFO'], ['INFO', 'commandstats']], { timeoutMs: replyTimeoutMs })
+    .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
+}
+
+function sumOf(numbers: readonly (number | null)[]): number | null {
+  return numbers.reduce((sum, number) => (sum === null || number === null ? null : sum + number), 0);
+}

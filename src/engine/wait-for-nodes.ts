@@ -1,0 +1,80 @@
+/** Waits, before an operation begins, for host names to resolve and for nodes to start and load their data. */
+
+import { ClientPool } from '../client/pool.ts';
+import { type Context, stillWaiting } from '../context/context.ts';
+import { note } from '../context/events.ts';
+import { formatDuration } from '../core/duration.ts';
+import { TribError } from '../core/errors.ts';
+import { poll } from '../core/poll.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { SharedAddress } from '../survey/addresses.ts';
+import { findNodeAt } from '../survey/ask-node.ts';
+import { NodeRefuses } from '../survey/outage.ts';
+
+export interface WaitForNodesOptions {
+  /** How long to wait for the nodes to resolve, start and load their data. By default they must answer at once. */
+  readonly waitForNodesMs?: number | undefined;
+}
+
+const pauseMs = 200;
+/** A node that hangs must not use up the whole time. */
+const replyTimeoutMs = 2000;
+
+/**
+ * Returns when all nodes answer at the same time, and `whatElse` finds nothing missing. Throws a TribError: "timeout"
+ * with the missing nodes, and at once what waiting does not cure, such as a wrong password.
+ */
+export async function waitForNodes(
+  addresses: readonly Address[],
+  context: Context & WaitForNodesOptions,
+  whatElse: (pool: ClientPool) => Promise<string[]> = async () => [],
+): Promise<void> {
+  const { clock, signal, emit, waitForNodesMs } = context;
+  if (waitForNodesMs === undefined) return;
+  const limit = formatDuration(waitForNodesMs);
+  const connectTimeoutMs = Math.min(
+    context.pool.options.connectTimeoutMs,
+    Math.max(replyTimeoutMs, waitForNodesMs),
+  );
+  const pool = new ClientPool({ ...context.pool.options, retryTimeoutMs: 0, connectTimeoutMs }, clock);
+  const findMissing = async (): Promise<string[]> => {
+    const asking = [...addresses.map((address) => whyLoading(pool, address)), whatElse(pool)];
+    return (await Promise.all(asking.map((reasons) => reasons.catch(temporaryReason)))).flat();
+  };
+  await poll(findMissing, {
+    clock,
+    signal,
+    timeoutMs: waitForNodesMs,
+    pauseMs,
+    until: (missing) => missing.length === 0,
+    onWait: (missing, { count }) => {
+      if (count === 1) emit(note([`Waiting up to ${limit} for nodes.`, ...missing].join(' ')));
+      stillWaiting(context, missing[0] as string, missing.length);
+    },
+    giveUp: (missing) =>
+      new TribError('timeout', [`Not all nodes are ready after ${limit}:`, ...missing].join('\n  '), {
+        hint: 'Nothing was changed. Check the names and the logs of these nodes, or raise --wait-for-nodes.',
+      }),
+  }).finally(() => pool.close());
+}
+
+/** Newer servers answer while they load; older ones make this throw. */
+async function whyLoading(pool: ClientPool, { host, port }: Address): Promise<string[]> {
+  const { loadedPercent, address } = await findNodeAt(pool, { host, port }, { timeoutMs: replyTimeoutMs });
+  if (loadedPercent === undefined) return [];
+  return [`${formatAddress(address)} is loading its data (${Math.floor(loadedPercent)} %).`];
+}
+
+function temporaryReason(error: unknown): string[] {
+  // A node behind it has answered.
+  if (error instanceof SharedAddress) return [];
+  if (isOccupied(error)) return [error.message];
+  if (error instanceof TribError && (error.code === 'connect' || error.code === 'timeout'))
+    return [error.message];
+  throw error;
+}
+
+/** True for the error of a node that runs, and will answer later: it loads its data, for example. */
+export function isOccupied(error: unknown): error is NodeRefuses {
+  return error instanceof NodeRefuses && error.refusal !== 'not-clustered';
+}

@@ -1,0 +1,102 @@
+/**
+ * Entry point of the command line: translates command lines for redis-cli and redis-trib.rb, runs the command or shows
+ * its help, and reports unknown commands.
+ */
+
+import type { Command } from '@oclif/core/command';
+import { BareCommand } from './cli/base-command.ts';
+import { givenPasswords } from './cli/connection.ts';
+import type { Dialect } from './cli/dialects/dialect.ts';
+import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
+import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
+import { secretsOf } from './cli/environment.ts';
+import { surviveHangup } from './cli/interrupts.ts';
+import { commandOptions } from './cli/oclif-config.ts';
+import { failureOf, reportFailure } from './cli/report-error.ts';
+import { modeOfWords } from './cli/session.ts';
+import { exitAfterOutput, guardStreams } from './cli/standard-streams.ts';
+import { exitCodes, TribError } from './core/errors.ts';
+import { commands } from './operations/index.ts';
+
+export { commands };
+
+/** `root` is the folder of this package. Exits the process after all output is written. */
+export async function main(root: string): Promise<void> {
+  const words = process.argv.slice(2);
+  if (words[0] === 'sync') surviveHangup();
+  guardStreams();
+  reportCrashes(words);
+  try {
+    const { argv, dialect }: Translation = isRedisCli(words)
+      ? await ofRedisCli(words)
+      : { argv: translateRedisTrib(words, process.stdin.isTTY === true) };
+    if (argv.length > 0 || words.length === 0) await runCommand(argv, root, dialect);
+  } catch (error) {
+    await report(error, words);
+  }
+  exitAfterOutput();
+}
+
+async function report(error: unknown, words: readonly string[]): Promise<void> {
+  await reportFailure(failureOf(error, [...givenPasswords, ...secretsOf(process.env)]), modeOfWords(words));
+}
+
+/** Reports errors of timers and listeners like any other, and exits at once: the operation must not go on. */
+function reportCrashes(words: readonly string[]): void {
+  // The listener of bin/load-program.js knows neither the passwords nor --json.
+  process.removeAllListeners('uncaughtException');
+  process.on('uncaughtException', (error) => {
+    void report(error, words).finally(() => {
+      process.stdout.uncork();
+      process.exit(process.exitCode || exitCodes.failed);
+    });
+  });
+}
+
+async function runCommand(
+  argv: readonly string[],
+  root: string,
+  dialect: Dialect | undefined,
+): Promise<void> {
+  const end = argv.indexOf('--');
+  const words = end < 0 ? argv : argv.slice(0, end);
+  const asksHelp = argv.length === 0 || argv[0] === 'help' || words.includes('--help');
+  const [name, ...rest] = asksHelp ? words.filter((word) => word !== 'help' && !word.startsWith('-')) : argv;
+  const load =
+    name !== undefined && Object.hasOwn(commands, name) ? commands[name as keyof typeof commands] : undefined;
+  if (name !== undefined && load === undefined) throw await unknownCommand(name, Object.keys(commands));
+  if (asksHelp || name === undefined || load === undefined) {
+    const { showHelp } = await import('./cli/help.ts');
+    await showHelp(name, root);
+    return;
+  }
+  const Found: Command.Class = await load();
+  Found.id = name;
+  BareCommand.dialect = dialect;
+  await Found.run(rest, await commandOptions(root));
+}
+
+/** Returns the arguments for trib, or none after printing the help. */
+async function ofRedisCli(words: readonly string[]): Promise<Translation> {
+  const translation = translateRedisCli(words);
+  const { argv, inputAt } = translation;
+  if (argv.length === 0) {
+    const { clusterHelp } = await import('./cli/dialects/help.ts');
+    process.stdout.write(clusterHelp());
+  }
+  return inputAt === undefined ? translation : { ...translation, argv: argv.with(inputAt, await allInput()) };
+}
+
+async function allInput(): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of process.stdin) chunks.push(Buffer.from(chunk));
+  return Buffer.concat(chunks).toString();
+}
+
+async function unknownCommand(name: string, known: readonly string[]): Promise<TribError> {
+  const { suggestionFor } = await import('./core/suggest.ts');
+  const meant = suggestionFor(name, known);
+  return new TribError('usage', `Unknown command "${name}".`, {
+    hint: `${meant === undefined ? '' : `Did you mean \`trib ${meant}\`?\n`}See: trib --help`,
+  });
+}

@@ -1,0 +1,75 @@
+/** Finds the problems of a surveyed cluster, and asks the nodes again where one survey is no evidence. Changes nothing. */
+
+import { isOfTemporarySetting } from '../../cluster/drift.ts';
+import type { Finding } from '../../cluster/finding.ts';
+import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { answeringMasters, misplacedKeys } from '../../cluster/slot-facts.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { runningJobs } from '../../context/jobs/running-jobs.ts';
+import { delay } from '../../core/clock.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
+import { withPauses } from '../../survey/pauses.ts';
+import { survey } from '../../survey/survey.ts';
+
+/** A node opens a lost link again within 100 ms. */
+const reconnectMs = 300;
+
+/** `topology`: surveyed with `checkedParts`. Throws a TribError if no seed answers any more. */
+export async function confirmedFindings(
+  { pool, clock }: Pick<Context, 'pool' | 'clock'>,
+  topology: Topology,
+  seeds: readonly Address[],
+): Promise<Finding[]> {
+  let findings = findProblems(await withPauses(pool, topology));
+  // While slots move, nodes that are queried a moment apart seem to disagree.
+  const doubtful = findings.filter((finding) => mayPass(finding) && !isAboutSilent(finding, topology));
+  if (doubtful.some(({ kind }) => kind === 'broken-link')) await delay(clock, reconnectMs);
+  if (doubtful.length > 0)
+    findings = confirmed(findings, findProblems(await survey(pool, seeds, { reportDenied: true })));
+  if (findings.some(isOfTemporarySetting)) {
+    const jobs = await runningJobs(pool, answeringMasters(topology), clock);
+    if (jobs.length > 0) findings = findings.filter((finding) => !isOfTemporarySetting(finding));
+  }
+  return hasErrors(findings)
+    ? findings
+    : [...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'), ...findings];
+}
+
+function mayPass({ kind }: Finding): boolean {
+  return (
+    kind === 'uncovered-slots' ||
+    kind === 'multiple-owners' ||
+    kind === 'disagreement' ||
+    kind === 'stranded-keys' ||
+    kind === 'broken-link'
+  );
+}
+
+/** True for a finding about a node that did not answer: asking again would take as long, and not change it. */
+function isAboutSilent({ nodes }: Finding, topology: Topology): boolean {
+  return nodes.some((id) => nodeById(topology, id)?.silence !== undefined);
+}
+
+/** Drops findings about slots and links that the second survey does not confirm. */
+function confirmed(found: readonly Finding[], later: readonly Finding[]): Finding[] {
+  const lasting = found.filter((finding) => {
+    if (!mayPass(finding)) return true;
+    if (finding.kind === 'broken-link')
+      return later.some(({ kind, nodes }) => kind === finding.kind && nodes[0] === finding.nodes[0]);
+    const slots = SlotSet.fromRanges(finding.slots);
+    const again = later.filter(({ kind }) => kind === finding.kind).flatMap((other) => other.slots);
+    return [...SlotSet.fromRanges(again)].some((slot) => slots.has(slot));
+  });
+  // If the cause of a symptom has passed, the second survey tells what is left of it.
+  return lasting.flatMap((finding) =>
+    finding.causedBy === undefined || lasting.some(({ kind }) => kind === finding.causedBy)
+      ? finding
+      : later
+          .filter(({ kind }) => kind === finding.kind)
+          .slice(0, 1)
+          .map(({ causedBy: _, ...left }) => left),
+  );
+}

@@ -1,0 +1,50 @@
+/** Runs `trib info`, `trib nodes` and `trib slots`, which query the cluster once and show it. */
+
+import type { Session } from '../../cli/session.ts';
+import { writeJson } from '../../cli/session.ts';
+import { eventLine } from '../../cli/views/data.ts';
+import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
+import { inOrder, type Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import type { Group } from '../../sentinel/group.ts';
+import { IsSentinel } from '../../survey/ask-node.ts';
+import { surveyCluster } from './run.ts';
+
+interface Shown<Subject> {
+  text(subject: Subject, session: Session): string | Promise<string>;
+  /** For --json. */
+  data(subject: Subject): unknown;
+}
+
+export interface Report extends Shown<Topology> {
+  /** Only for commands that accept a Sentinel. */
+  readonly group?: Shown<Group>;
+}
+
+export async function showReport(report: Report, seeds: readonly Address[], session: Session): Promise<void> {
+  for await (const event of surveyCluster({ seeds, ...session.connection })) {
+    const show = async <Subject>({ text, data }: Shown<Subject>, subject: Subject): Promise<void> => {
+      if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
+      else if (session.mode === 'json') writeJson(session, data(subject));
+      else session.write(await text(subject, session));
+    };
+    if (event.type === 'surveyed') await show(report, { ...event.topology, nodes: inOrder(event.topology) });
+    else if (event.type !== 'group-surveyed')
+      throw new TribError('failed', 'The cluster could not be queried.');
+    else if (report.group === undefined) throw new IsSentinel(event.group.seed);
+    else await show(report.group, event.group);
+  }
+}
+
+export function lines(texts: readonly string[]): string {
+  return `${texts.join('\n')}\n`;
+}
+
+/** Returns "" if no slots are migrating. */
+export function migrationLines(topology: Topology): string {
+  const migrations = migrationsIn(topology) ?? [];
+  return migrations.length === 0
+    ? ''
+    : `\n${lines(migrations.map((migration) => describeMigration(topology, migration)))}`;
+}

@@ -1,0 +1,120 @@
+/** Executes the plan of a new cluster, and checks the result. */
+
+import { ClientPool } from '../../client/pool.ts';
+import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
+import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
+import type { TribEvent } from '../../context/events.ts';
+import { warning } from '../../context/events.ts';
+import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+import type { CreatePlan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
+import { askReplicaQuota } from '../../survey/replica-quota.ts';
+import { survey } from '../../survey/survey.ts';
+
+/** Reply timeout of an announced address. */
+const announcedTimeoutMs = 2000;
+
+/** Ends with a "finished" event. */
+export async function* runCreatePlan(
+  plan: CreatePlan,
+  topology: Topology,
+  context: Context,
+): AsyncGenerator<TribEvent, void> {
+  const unwritable = await tooFewReplicas(context.pool, plan);
+  if (unwritable.length > 0) yield unwritableNote(unwritable, 'will refuse');
+  const finished = yield* runPlan(plan, topology, context);
+  if (finished.outcome !== 'done') {
+    yield finished;
+    return;
+  }
+  // Nodes may announce addresses that trib cannot reach, such as behind NAT, so use the given ones.
+  const given = nodesInPlan(plan).map(({ address }) => address);
+  const made = await survey(context.pool, [plan.seed, ...given]);
+  if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
+    await untilWritable(made, context);
+  const findings = findProblems(made);
+  yield { type: 'checked', topology: made, findings };
+  const unreachable = await unreachableAnnounced(context, made);
+  if (unreachable.length > 0) yield announcedNote(unreachable);
+  if (unwritable.length > 0) yield unwritableNote(unwritable, 'refuse');
+  yield { ...finished, ok: !hasErrors(findings) };
+}
+
+/** Announced addresses that trib cannot reach, although it reaches the nodes at the given ones. */
+async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Promise<string[]> {
+  // Its own directory has no detours.
+  const own = new ClientPool({ ...pool.options, connectTimeoutMs: announcedTimeoutMs }, pool.clock);
+  const answers = await Promise.all(
+    nodes.map(async ({ id, address, view }) => {
+      const line = view?.lines.find((candidate) => candidate.id === id);
+      if (line === undefined || line.ip === '') return [];
+      const announced = { host: line.ip, port: line.port };
+      if (formatAddress(announced) === formatAddress(address)) return [];
+      const isReached = await own
+        .at({ id, address: announced })
+        .connect(announcedTimeoutMs)
+        .then(
+          () => true,
+          () => false,
+        );
+      return isReached ? [] : [formatAddress(announced)];
+    }),
+  );
+  own.close();
+  return answers.flat();
+}
+
+function announcedNote(addresses: readonly string[]): TribEvent {
+  const message = `Clients on this machine cannot reach the addresses that the nodes announce: ${addresses.join(', ')}. To make them reachable, set cluster-announce-ip and cluster-announce-port.`;
+  return warning(message);
+}
+
+/** Waits until masters with min-replicas-to-write have their replicas. Throws a TribError ("timeout"). */
+async function untilWritable(made: Topology, context: Context): Promise<void> {
+  await poll(() => lackingReplicas(context.pool, made), {
+    ...joinLimits(context),
+    until: (reasons) => reasons.length === 0,
+    onWait: (reasons) => stillWaiting(context, reasons[0] as string, reasons.length),
+    giveUp: ([example]) =>
+      new TribError('timeout', `The cluster was created, but ${example}.`, {
+        hint: `See: trib check ${seedsOf(made)}`,
+      }),
+  });
+}
+
+/** A sentence without a full stop for each master that refuses writes until more of its replicas are in sync. */
+export async function lackingReplicas(pool: ClientPool, topology: Topology): Promise<string[]> {
+  const reasons = slotHolders(topology).map(async (node) => {
+    const { id, address, view } = node;
+    const replicas = replicasOf(topology, id).length;
+    if (view === undefined || replicas === 0) return [];
+    const { good, wanted } = await askReplicaQuota(pool.at(node));
+    return good < Math.min(replicas, wanted)
+      ? [`${formatAddress(address)} refuses writes until its replicas are in sync`]
+      : [];
+  });
+  return (await Promise.all(reasons)).flat();
+}
+
+/** The masters that the plan gives fewer replicas than their min-replicas-to-write. */
+async function tooFewReplicas(pool: ClientPool, { steps }: CreatePlan): Promise<string[]> {
+  const masters = stepsOf(steps, 'assign-slots').flatMap((step) => step.node);
+  const names = masters.map(async ({ id, address }) => {
+    const replicas = steps.filter((step) => step.kind === 'replicate' && step.master.id === id).length;
+    return (await askReplicaQuota(pool.at({ id, address }))).wanted > replicas
+      ? [formatAddress(address)]
+      : [];
+  });
+  return (await Promise.all(names)).flat();
+}
+
+function unwritableNote(names: readonly string[], verb: string): TribEvent {
+  const message = `Masters with fewer replicas than min-replicas-to-write ${verb} every write (NOREPLICAS): ${names.join(', ')}. Add replicas with trib add-node --replica, or lower that setting.`;
+  return warning(message);
+}

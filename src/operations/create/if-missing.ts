@@ -1,0 +1,130 @@
+/** Runs `trib create --if-not-exists`: creates the cluster, finishes it, or waits until the existing one is ready. */
+
+import type { Peer } from '../../client/peer.ts';
+import type { ClientPool } from '../../client/pool.ts';
+import { explain } from '../../cluster/diagnosis.ts';
+import { findProblems } from '../../cluster/health.ts';
+import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
+import { delay } from '../../core/clock.ts';
+import { counted } from '../../core/counted.ts';
+import { formatDuration } from '../../core/duration.ts';
+import { Interrupted, TribError } from '../../core/errors.ts';
+import { inTurn } from '../../engine/take-turns.ts';
+import { isOccupied } from '../../engine/wait-for-nodes.ts';
+import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { survey, surveyEach } from '../../survey/survey.ts';
+import { lackingReplicas, runCreatePlan } from './execute.ts';
+import { type Cast, type CreateRequest, planCast } from './plan.ts';
+import { refuseBroken, remarksOn, whyNotReady } from './plan-existing.ts';
+import { restOf } from './plan-rest.ts';
+
+interface Wanted {
+  readonly addresses: readonly Address[];
+  readonly request: CreateRequest;
+  /** The roles that these nodes would get if they were empty. */
+  readonly castOf: (nodes: readonly ClusterNode[]) => Cast;
+}
+
+/** Why the cluster is not ready. */
+interface Obstacles {
+  readonly reasons: readonly string[];
+  readonly cluster?: Topology;
+}
+
+const pauseMs = 250;
+const maxShown = 10;
+
+/** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
+export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
+  const { clock, pool, joinTimeoutMs } = context;
+  for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
+    if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
+    let obstacles: Obstacles | undefined;
+    try {
+      const { nodes } = await surveyEach(pool, wanted.addresses);
+      obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
+    } catch (error) {
+      if (!isOccupied(error)) throw error;
+      obstacles = { reasons: [error.message] };
+    }
+    if (obstacles === undefined) return;
+    const [example = ''] = obstacles.reasons;
+    if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
+    deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
+    if (clock.monotonicMs() >= deadlineMs) throw notReady(obstacles, joinTimeoutMs);
+    yield { type: 'waiting', missing: obstacles.reasons.length, example };
+  }
+}
+
+/** Returns undefined after the "finished" event. */
+async function* attempt(
+  { addresses, request, castOf }: Wanted,
+  context: Context,
+): AsyncGenerator<TribEvent, Obstacles | undefined> {
+  const { pool } = context;
+  const apart = await surveyEach(pool, addresses);
+  const given = addresses.flatMap(
+    (address) =>
+      apart.nodes.find(({ view }) => view !== undefined && sameAddress(view.address, address)) ?? [],
+  );
+  // Its keys are not counted yet.
+  const loading = given.filter(({ refusal }) => refusal === 'loading');
+  if (loading.length > 0)
+    return { reasons: loading.map(({ address }) => `${formatAddress(address)} is loading its data`) };
+  const rest = restOf(apart, castOf(given));
+  if (rest !== undefined) {
+    await refuseSuccessors(pool, given);
+    yield { type: 'surveyed', topology: apart };
+    if (given.some(({ slotCount }) => slotCount > 0))
+      yield note('Finishing a cluster whose creation was interrupted.');
+    // Without promotions every node gets its final role at once, wherever this run is killed.
+    yield* runCreatePlan(planCast(apart, rest, { ...request, mayPromote: false }), apart, context);
+    return undefined;
+  }
+  const seeds = given.toSorted((a, b) => Math.sign(b.slotCount) - Math.sign(a.slotCount));
+  const cluster = await survey(
+    pool,
+    seeds.map(({ address }) => address),
+  );
+  refuseBroken(given, cluster);
+  const reasons = whyNotReady(given, cluster, request);
+  if (reasons.length === 0 && request.serveAtOnce === true)
+    reasons.push(...(await lackingReplicas(pool, cluster)));
+  if (reasons.length > 0) return { reasons, cluster };
+  yield { type: 'surveyed', topology: cluster };
+  for (const message of remarksOn(cluster, request)) yield warning(message);
+  const masters = mastersOf(cluster).length;
+  const shape = `${counted(masters, 'master')} and ${counted(cluster.nodes.length - masters, 'replica')}`;
+  yield* unchanged('create', `The cluster exists already, with ${shape}.`, context.elapsedMs());
+  return undefined;
+}
+
+/**
+ * Refuses nodes that all came back empty while other members of their cluster live on. Those have sent a PING to
+ * each old address, whereas a new node's first packet is a MEET.
+ */
+async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promise<void> {
+  for (const node of nodes) {
+    const info = parseInfo(String(await pool.at(node).callOrFail(['CLUSTER', 'INFO'], { repeatable: true })));
+    const has = (kind: string): boolean => (infoNumber(info, `cluster_stats_messages_${kind}`) ?? 0) > 0;
+    if (!has('ping_received') || ['ping_sent', 'meet_sent', 'meet_received'].some(has)) return;
+  }
+  throw new TribError(
+    'unsafe',
+    'The nodes are empty, but a cluster has looked for its members at their addresses.',
+    {
+      hint: 'Nothing was changed. Run trib check on a remaining node of that cluster. To create a new one anyway, leave out --if-not-exists.',
+    },
+  );
+}
+
+function notReady({ reasons, cluster }: Obstacles, waitedMs: number): TribError {
+  const heading = `The nodes are in use, but their cluster is not ready after ${formatDuration(waitedMs)}:`;
+  const advice = cluster === undefined ? '' : explain(findProblems(cluster));
+  return new TribError('timeout', [heading, ...reasons.slice(0, maxShown)].join('\n  '), {
+    hint: `Nothing was changed.\n${advice === '' ? 'To wait longer, raise --join-timeout.' : advice}`,
+  });
+}

@@ -1,0 +1,35 @@
+/** Waits until a cluster has absorbed new masters and links, so that the next round of a repair sees lasting problems only. */
+
+import { isPropagating } from '../../cluster/disagreement.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { planRecovery } from '../../cluster/recovery.ts';
+import { slotsInDoubt } from '../../cluster/slot-facts.ts';
+import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+
+/** Throws a TribError ("timeout"). */
+export async function untilRecovered(resurvey: () => Promise<Topology>, context: Context): Promise<void> {
+  const reason = await poll(async () => whyNotYet(await resurvey()), {
+    ...joinLimits(context),
+    until: (why) => why === undefined,
+    onWait: (why) => stillWaiting(context, why as string),
+  });
+  if (reason === undefined || context.signal.aborted) return;
+  throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
+    hint: 'To see why, use trib check.',
+  });
+}
+
+function whyNotYet(topology: Topology): string | undefined {
+  const nodes = topology.nodes.filter(isUp);
+  const { outages, ghosts, reconnect } = planRecovery(topology);
+  // The next round repairs these; until then nodes may refuse clients.
+  if (outages.length + ghosts.length > 0 || reconnect !== undefined) return undefined;
+  if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
+  if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
+  if (slotsInDoubt(topology).size > 0) return undefined;
+  const refusing = nodes.find(({ view }) => view?.state === 'fail');
+  return refusing && `${nameOfNode(refusing)} still refuses clients`;
+}

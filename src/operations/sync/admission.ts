@@ -1,0 +1,29 @@
+/** Tells before the approval whether a sync may write to its target, and what it would destroy there. */
+
+import type { Context } from '../../context/context.ts';
+import { note, warning } from '../../context/events.ts';
+import type { SyncKeys } from '../../plan/steps/sync-keys.ts';
+import { type Admission, admit, continuing } from '../../steps/sync-keys/admit.ts';
+import { Checkpoint } from '../../steps/sync-keys/checkpoint.ts';
+import type { Ends } from '../../steps/sync-keys/ends.ts';
+import { inspect } from '../../steps/sync-keys/inspect.ts';
+
+/** Throws a TribError ("unsafe"). */
+export async function admitPlanned(step: SyncKeys, ends: Ends, context: Context): Promise<Admission> {
+  const { dryRun, approve } = context;
+  const warn = (message: string): void => context.emit(warning(message));
+  const checkpoint = new Checkpoint(step, ends);
+  for (const file of checkpoint.unreadable)
+    warn(`Cannot read ${file}, which may record a cutover. It is ignored.`);
+  const admission = await admit(step, ends, checkpoint);
+  const { start, saved, libraries } = admission;
+  if (libraries.length > 0)
+    warn(`On the target, function libraries will be replaced or deleted: ${libraries.join(', ')}.`);
+  // The step inspects the target anyway. Reading all keys twice is for those who decide by the result.
+  const isNeeded = dryRun || (step.replaceTarget ? approve !== undefined : saved === undefined);
+  const inspection = { request: step, ends, checkpoint, admission };
+  const isContinued =
+    start === 'doubtful' && isNeeded ? await inspect(inspection, context) : start === 'continued';
+  if (dryRun && isContinued && step.readsStream) context.emit(note(continuing));
+  return admission;
+}

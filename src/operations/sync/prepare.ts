@@ -1,0 +1,145 @@
+/** Plans a sync, and says before the approval what speaks against it. */
+
+import { whyNoStream } from '../../client/replication-link.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { TribError } from '../../core/errors.ts';
+import { type Selection, savedSelection } from '../../core/selection.ts';
+import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { versionOf } from '../../protocol/text/server-replies.ts';
+import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
+import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
+import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
+import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
+import { lackingDatabases } from '../../survey/databases.ts';
+import { clocksBetween } from '../../transfer/clock-warnings.ts';
+import { emptyDatabase } from '../../transfer/live/from-db.ts';
+import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
+import { admitPlanned } from './admission.ts';
+
+export interface SyncOptions extends SeededOptions, SourceAddress, Selection {
+  /** Default: "stopped", by `signal`. */
+  readonly until?: SyncKeys['until'];
+  /** Copy function libraries; default true. */
+  readonly functions?: boolean;
+  /** Overwrite and delete the keys that the target has. */
+  readonly replaceTarget?: boolean;
+  /** Disregard an earlier sync or cutover to this target. */
+  readonly startOver?: boolean | undefined;
+  readonly keysPerSecond?: number | undefined;
+  /** How long the writes of the source may wait during a cutover. */
+  readonly cutoverTimeoutMs?: number | undefined;
+  /** How long a dry run watches the writes of a source that is no cluster; default 3000, and 0 for not at all. */
+  readonly watchMs?: number | undefined;
+  /** Folder for the progress. Without it, another run cannot continue this one. */
+  readonly stateDir?: string | undefined;
+}
+
+/** Changes nothing. Throws a TribError. */
+export async function planSync(
+  options: SyncOptions,
+  masters: SyncKeys['masters'],
+  ends: Ends,
+  context: Context,
+): Promise<SyncKeys> {
+  const warn = (message: string): void => context.emit(warning(message));
+  const empty = emptyDatabase(options.fromDb, ends.source.realDatabases, 'the source');
+  if (empty !== undefined) warn(empty);
+  const step = await planStep(options, masters, ends);
+  const { start, saved } = await admitPlanned(step, ends, context);
+  if (start === 'complete') return step;
+  for await (const message of warningsOf(step, ends)) warn(message);
+  if (step.until === 'cutover') {
+    const node = step.source[0] as Address;
+    for (const message of await planCutover(ends, (read) => retryUnavailable(context, node, read)))
+      warn(message);
+  }
+  if (saved?.usage) warnOfUsage(saved.usage, 'During earlier runs', context.emit);
+  if (options.dryRun && step.readsStream) await watchUsage(ends, options.watchMs ?? defaultWatchMs, context);
+  return step;
+}
+
+async function planStep(options: SyncOptions, masters: SyncKeys['masters'], ends: Ends): Promise<SyncKeys> {
+  const { source, scope } = ends;
+  const { until = 'stopped', functions = true, replaceTarget = false, fromMaster, stateDir } = options;
+  await refuseDatabases(ends);
+  return {
+    kind: 'sync-keys',
+    source: options.source.map(({ host, port }) => ({ host, port })),
+    sourceMasters: source.shards.map(({ address }) => address),
+    sourceIds: source.shards.map(({ id }) => id),
+    sourceNames: source.layout.names,
+    keys: scope.countIn(source.shards),
+    readsStream: await hasStream(until, ends),
+    cutoverTimeoutMs: options.cutoverTimeoutMs ?? defaultCutoverTimeoutMs,
+    fromMaster,
+    masters,
+    ...savedSelection(scope.selection),
+    functions,
+    replaceTarget,
+    startOver: options.startOver || undefined,
+    until,
+    stateDir,
+  };
+}
+
+/** Throws a TribError if the source does not offer what `until` needs. */
+async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<boolean> {
+  const hint = 'Stop the applications that write to the source, then use --once.';
+  for (const shard of source.shards) {
+    const { address, info } = shard;
+    const name = formatAddress(address);
+    const { major, minor } = versionOf(info);
+    // Redis 4.0 has introduced replication IDs.
+    const isTooOld = major < 4 && !info.has('master_replid');
+    if (isTooOld && until === 'caught-up') return false;
+    if (isTooOld)
+      throw new TribError(
+        'unsafe',
+        `trib cannot follow the changes of ${name}: that needs Redis 4.0, and it runs ${major}.${minor}.`,
+        { hint },
+      );
+    const reason = await whyNoStream(source.pool.at(shard, 'probe'), info);
+    if (reason !== undefined && until === 'caught-up') return false;
+    if (reason !== undefined)
+      throw new TribError(
+        'auth',
+        `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
+        { hint },
+      );
+    if (until === 'cutover' && (major < 6 || (major === 6 && minor < 2)))
+      throw new TribError('unsafe', `${name} cannot pause its writes for a cutover: that needs Redis 6.2.`, {
+        hint,
+      });
+  }
+  return true;
+}
+
+/** With a pattern, the keys of such a database are named when they are found. */
+async function refuseDatabases({ source, target, scope }: Ends): Promise<void> {
+  const used = source.databases.filter((db) => db !== 0 && scope.hasDatabase(db) && !scope.hasPatterns);
+  for (const shard of target.shards) {
+    const lacking = await lackingDatabases(target.pool.at(shard), used);
+    if (lacking.length === 0) continue;
+    throw new TribError(
+      'unsafe',
+      `The source has keys in database ${lacking.join(', ')}, which ${formatAddress(shard.address)} does not have.`,
+      {
+        hint: 'To sync only database 0, add --only-db0; to sync another one into database 0, add --from-db N. Otherwise use a Valkey 9 cluster with enough databases (cluster-databases).',
+      },
+    );
+  }
+}
+
+async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGenerator<string> {
+  if (!step.readsStream)
+    yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
+  yield* clocksBetween(source.clocks, target.clocks);
+  const isStrict = source.shards.some(({ info }) => info.has('min_slaves_good_slaves'));
+  if (isStrict && (await isSourceLocked(source)))
+    yield 'The source refuses writes: a cutover has locked it. --release ends that.';
+  else if (step.readsStream && isStrict)
+    yield 'A master of the source counts trib for min-replicas-to-write while none of its replicas keeps up.';
+}

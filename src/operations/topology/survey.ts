@@ -1,0 +1,98 @@
+/**
+ * Surveys the nodes of a layout: finds which form a cluster, which are separate, and which do not answer. Changes
+ * nothing.
+ */
+import type { ClientPool } from '../../client/pool.ts';
+import type { Layout } from '../../cluster/layout.ts';
+import { isSettled } from '../../cluster/merge.ts';
+import type { NodeView, Silence } from '../../cluster/topology.ts';
+import { messageOf, TribError } from '../../core/errors.ts';
+import { refuseSameIds } from '../../plan/same-ids.ts';
+import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { findNodeAt } from '../../survey/ask-node.ts';
+import { atAddress } from '../../survey/named-node.ts';
+import { survey } from '../../survey/survey.ts';
+import { newcomerOf } from '../add-node/newcomer.ts';
+import type { Found } from './plan-roster.ts';
+
+/**
+ * Throws a TribError: "unsafe" if they belong to several clusters, "usage" if one is listed with two addresses, and
+ * others.
+ */
+export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise<Found> {
+  const answers = await Promise.all(nodes.map(({ address }) => ask(pool, address)));
+  const views = answers.filter((answer) => 'id' in answer);
+  const silences = answers.filter((answer) => 'reason' in answer);
+  refuseSameIds(views);
+  const groups = groupsOf(views);
+  const serving = groups.filter((group) => group.some(hasSlots));
+  refuseSeveral(serving);
+  const members = serving[0] ?? [];
+  const cluster =
+    members.length === 0
+      ? undefined
+      : await survey(
+          pool,
+          members.map(({ address }) => address),
+          { settings: true },
+        );
+  const newcomers = await Promise.all(
+    views
+      .filter(({ id }) => cluster?.nodes.some((node) => node.id === id) !== true)
+      .map((view) => newcomerOf(pool, view)),
+  );
+  const ids = new Map(views.map(({ address, id }) => [formatAddress(address), id]));
+  const away: Silence[] = [];
+  for (const silence of silences) {
+    const [known] = await atAddress(pool, cluster?.nodes ?? [], silence.address);
+    if (known === undefined) away.push(silence);
+    else ids.set(formatAddress(silence.address), known.id);
+  }
+  return { cluster, newcomers, silences: away, ids };
+}
+
+async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView | Silence> {
+  const address = { host, port };
+  try {
+    return await findNodeAt(pool, address);
+  } catch (error) {
+    const isTemporary = error instanceof TribError && (error.code === 'connect' || error.code === 'timeout');
+    if (!isTemporary) throw error;
+    return { address, reason: messageOf(error) };
+  }
+}
+
+/** True if the node or a master that it knows has slots. */
+function hasSlots({ lines }: NodeView): boolean {
+  return lines.some(({ slots }) => slots.length > 0);
+}
+
+/** Groups views that are connected, directly or through a third node. */
+function groupsOf(views: readonly NodeView[]): NodeView[][] {
+  const groups: NodeView[][] = [];
+  for (const view of views) {
+    const near = groups.filter((group) => group.some((other) => knows(view, other) || knows(other, view)));
+    for (const group of near) groups.splice(groups.indexOf(group), 1);
+    groups.push([...near.flat(), view]);
+  }
+  return groups;
+}
+
+/** True if the views share a node, whether it is in the layout or not. */
+function knows(view: NodeView, other: NodeView): boolean {
+  const ids = new Set(other.lines.filter(isSettled).map(({ id }) => id));
+  return view.lines.some((line) => isSettled(line) && ids.has(line.id));
+}
+
+function refuseSeveral(serving: readonly (readonly NodeView[])[]): void {
+  const [one, other] = serving.map((group) => group.find(hasSlots));
+  if (one === undefined || other === undefined) return;
+  const [a, b] = [one, other].map(({ address }) => formatAddress(address));
+  throw new TribError(
+    'unsafe',
+    `The nodes of the topology file belong to different clusters, such as ${a} and ${b}.`,
+    {
+      hint: 'trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use trib resume.',
+    },
+  );
+}

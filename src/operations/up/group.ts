@@ -1,0 +1,135 @@
+/**
+ * Starts a master with its replicas, and Sentinels that watch them. All have configuration files, in which Sentinels
+ * save who is the master, so a restarted server keeps its role.
+ */
+
+import type { TribEvent } from '../../context/events.ts';
+import { openPool } from '../../context/open-pool.ts';
+import type { OperationOptions } from '../../context/options.ts';
+import type { Clock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { poll } from '../../core/poll.ts';
+import type { Random } from '../../core/random.ts';
+import { passwordDirectives, sentinelPasswordLines } from '../../local/password.ts';
+import { type RunningNode, type StartRequest, startNodes } from '../../local/start.ts';
+import { addressOf, type LocalNode, sentinelsIn } from '../../local/state.ts';
+import { type Directives, listenDirectives } from '../../local/tls.ts';
+import { askLocalServer } from '../../survey/sentinels.ts';
+import { check } from '../check/run.ts';
+import { wait } from '../wait/run.ts';
+
+/** The name that the documentation of Redis uses, and clients have in their examples. */
+export const MASTER_NAME = 'mymaster';
+
+/** Distance between the usual ports of Redis and its Sentinels, 6379 and 26379. */
+export const SENTINEL_PORT_OFFSET = 20_000;
+
+const readyTimeoutMs = 60_000;
+
+export interface GroupRequest extends Omit<StartRequest, 'count' | 'file'> {
+  readonly replicas: number;
+  readonly sentinels: number;
+}
+
+/** Calls `onStart` with all processes so far after each start. On failure, the caller stops them. */
+export async function startGroup(
+  request: GroupRequest,
+  clock: Clock,
+  random: Random,
+  onStart: (nodes: readonly RunningNode[]) => void,
+): Promise<RunningNode[]> {
+  const { firstPort, replicas, sentinels } = request;
+  const nodes: RunningNode[] = [];
+  const start = async (
+    count: number,
+    port: number,
+    textOf: (port: number) => string,
+    isSentinel = false,
+  ): Promise<void> => {
+    if (count === 0) return;
+    const file = { text: textOf, isSentinel };
+    const known = [...nodes];
+    const part = { ...request, count, firstPort: firstPort === 0 ? 0 : port, file };
+    nodes.push(...(await startNodes(part, clock, random, (started) => onStart([...known, ...started]))));
+  };
+  await start(1, firstPort, (port) => serverFile(request, port));
+  const masterPort = nodes[0]?.port ?? 0;
+  await start(
+    replicas,
+    firstPort + 1,
+    (port) => `${serverFile(request, port)}replicaof 127.0.0.1 ${masterPort}\n`,
+  );
+  // A Sentinel asks the master for its replicas at its start, and then only every ten seconds.
+  await untilConnected(nodes.slice(1), request, clock);
+  const textOfSentinel = (port: number): string => sentinelFile(request, port, masterPort);
+  await start(sentinels, firstPort + SENTINEL_PORT_OFFSET, textOfSentinel, true);
+  return nodes;
+}
+
+async function untilConnected(
+  replicas: readonly RunningNode[],
+  { credentials, tls }: GroupRequest,
+  clock: Clock,
+): Promise<void> {
+  const pool = openPool({ credentials, tls: tls?.settings, clock });
+  const findUnlinked = async (): Promise<number | undefined> => {
+    for (const { port } of replicas)
+      if ((await askLocalServer(pool, { host: '127.0.0.1', port })).linkUp !== true) return port;
+    return undefined;
+  };
+  await poll(findUnlinked, {
+    clock,
+    timeoutMs: readyTimeoutMs,
+    pauseMs: 10,
+    until: (port) => port === undefined,
+    giveUp: (port) => new TribError('timeout', `The replica on port ${port} did not connect to its master.`),
+  }).finally(() => pool.close());
+}
+
+/** Yields events until all nodes know each other and all replicas are in sync, then those of a check. */
+export async function* untilGroupReady(
+  nodes: readonly LocalNode[],
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  const seeds = sentinelsIn(nodes).map(addressOf);
+  const conditions = ['ok', 'converged', 'replicas'] as const;
+  // Ctrl-C takes effect when the start is complete.
+  const waiting = wait({ ...options, signal: undefined, seeds, for: conditions, timeoutMs: readyTimeoutMs });
+  for await (const event of waiting) if (event.type !== 'finished') yield event;
+  for await (const event of check({ ...options, seeds })) {
+    if (event.type === 'group-checked') yield event;
+    if (event.type === 'finished' && !event.ok)
+      throw new TribError('failed', 'The servers and Sentinels were started, but their check found errors.');
+  }
+}
+
+function linesOf(directives: Directives): string {
+  return directives.map(([name, value]) => `${name} "${value.replace(/["\\]/g, '\\$&')}"\n`).join('');
+}
+
+function serverFile({ tls, directives, credentials }: GroupRequest, port: number): string {
+  const common: Directives = [
+    ...listenDirectives(port, tls?.files),
+    ['save', ''],
+    ['repl-diskless-sync-delay', '0'],
+    ...directives,
+  ];
+  return linesOf(common) + (credentials === undefined ? '' : passwordDirectives(credentials));
+}
+
+type SentinelSettings = Pick<GroupRequest, 'tls' | 'nodeTimeoutMs' | 'credentials' | 'sentinels'>;
+
+/** The configuration file of a new Sentinel. */
+export function sentinelFile(
+  { tls, nodeTimeoutMs, credentials, sentinels }: SentinelSettings,
+  port: number,
+  masterPort: number,
+): string {
+  const quorum = Math.floor(sentinels / 2) + 1;
+  return [
+    linesOf(listenDirectives(port, tls?.files)),
+    `sentinel monitor ${MASTER_NAME} 127.0.0.1 ${masterPort} ${quorum}\n`,
+    `sentinel down-after-milliseconds ${MASTER_NAME} ${nodeTimeoutMs}\n`,
+    credentials === undefined ? '' : sentinelPasswordLines(MASTER_NAME, credentials),
+  ].join('');
+}

@@ -1,0 +1,216 @@
+/** Continues with an existing local cluster: nodes that have ended are restarted with the files on their disk. */
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { TribEvent } from '../../context/events.ts';
+import { openPool } from '../../context/open-pool.ts';
+import type { OperationOptions } from '../../context/options.ts';
+import type { Clock } from '../../core/clock.ts';
+import { TribError } from '../../core/errors.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { credentialsFor, requireSamePassword } from '../../local/password.ts';
+import { isRunning, type NodeAccess, stopProcesses, waitUntilReady } from '../../local/process.ts';
+import { type RunningNode, restartNodes, type Up } from '../../local/start.ts';
+import {
+  addressOf,
+  type LocalCluster,
+  type LocalNode,
+  readState,
+  savedNode,
+  sentinelsIn,
+  serversIn,
+  writeState,
+} from '../../local/state.ts';
+import { type Directives, type TlsChoice, testTls, tlsFilesOf } from '../../local/tls.ts';
+import type { Address, Credentials } from '../../protocol/text/addresses.ts';
+import { askLocalServer } from '../../survey/sentinels.ts';
+import { checkedParts, checkTopology } from '../check/run.ts';
+import { create } from '../create/run.ts';
+import { singleAttempt, untilReady } from '../wait/run.ts';
+import { untilGroupReady } from './group.ts';
+import { replaceEndedMasters } from './successors.ts';
+
+/** What `trib up` is told also about a cluster that exists. */
+export interface ClusterRequest {
+  /** The caller holds its lock. */
+  readonly dir: string;
+  /** Accept a cluster that runs already, and finish one that is half made. */
+  readonly ifNotExists: boolean;
+  /** Per master. */
+  readonly replicas: number;
+  readonly nodeTimeoutMs: number;
+  /** The password of the nodes, and its user. Undefined: none. */
+  readonly credentials: Credentials | undefined;
+  /** Undefined: no TLS. */
+  readonly tls: TlsChoice | undefined;
+}
+
+/** Directives that make a node persist its data. */
+export const persistenceDirectives: Directives = [['appendonly', 'yes']];
+
+/** Long enough for an election and for loading large data sets. */
+const readyTimeoutMs = 60_000;
+
+/** The cluster of the folder, if `trib up` goes on with it. Without --keep, it has ended with its last node. */
+export function clusterToContinue({
+  dir,
+  ifNotExists,
+}: Pick<ClusterRequest, 'dir' | 'ifNotExists'>): LocalCluster | undefined {
+  const cluster = readState(dir);
+  if (cluster === undefined || ifNotExists) return cluster;
+  const isAlive = cluster.kept !== undefined || cluster.nodes.some(isRunning);
+  return isAlive && !cluster.nodes.every(isRunning) ? cluster : undefined;
+}
+
+/**
+ * Restarts the ended nodes and returns when the cluster serves clients. If it does not, stops the restarted nodes and
+ * throws a TribError. Returns undefined for a cluster that has never been ready and has no keys.
+ */
+export async function* restartCluster(
+  { dir, ...given }: ClusterRequest,
+  former: LocalCluster,
+  clock: Clock,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, Up | undefined> {
+  if (former.nodes.length === 0) return undefined;
+  const credentials = requireSameCredentials(dir, former, given.credentials);
+  requireSameTls(dir, former, given.tls);
+  const tls = former.tls && (await testTls(tlsFilesOf(dir, former.tls)));
+  const isHalfMade = former.starting !== undefined;
+  if (isHalfMade) await untilStartedOrEnded(dir, former.nodes, clock, { credentials, tls: tls?.settings });
+  const running = former.nodes.filter(isRunning);
+  const ended = former.nodes.filter((node) => !running.includes(node));
+  const { engine, program, kept } = former;
+  const { nodeTimeoutMs, replicas = given.replicas } = kept ?? former.inMemory ?? given;
+  const access = { ...options, credentials, tls: tls?.settings };
+  const directives = kept === undefined ? [] : persistenceDirectives;
+  const request = { engine, program, dir, nodeTimeoutMs, directives, credentials, tls };
+  let cluster = former;
+  const started: RunningNode[] = [];
+  const restart = async (nodes: readonly LocalNode[]): Promise<void> => {
+    if (nodes.length === 0) return;
+    const processes = await restartNodes(request, nodes, clock, (prepared) => {
+      const now = new Map(prepared.map((node) => [node.port, savedNode(node)]));
+      cluster = { ...cluster, nodes: cluster.nodes.map((node) => now.get(node.port) ?? node) };
+      writeState(dir, cluster);
+    });
+    started.push(...processes);
+  };
+  const servers = serversIn(ended);
+  try {
+    // Sentinels that start before a master with data serves would replace it by a replica with older data.
+    if (kept !== undefined) await restart(servers);
+    if (isHalfMade && !(await hasKeys(cluster, access))) return undefined;
+    await restart(sentinelsIn(ended));
+    if (kept === undefined && servers.length > 0) {
+      yield* replaceEndedMasters(cluster, nodeTimeoutMs, access);
+      await restart(servers);
+    }
+    for await (const event of complete(cluster, replicas, access)) if (event.type !== 'finished') yield event;
+    cluster = { ...cluster, starting: undefined };
+    writeState(dir, cluster);
+    return { cluster, processes: [...running.map(fromEarlierRun), ...started] };
+  } catch (error) {
+    await stopProcesses(started, clock);
+    throw error;
+  }
+}
+
+/** Finishes a half-made cluster whose nodes run, and waits until it is ready. */
+async function* complete(
+  { nodes, masterName, starting }: LocalCluster,
+  replicas: number,
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  if (masterName !== undefined) return yield* untilGroupReady(nodes, options);
+  const addresses = nodes.map(addressOf);
+  if (starting !== undefined) yield* create({ ...options, nodes: addresses, replicas, ifNotExists: true });
+  yield* untilServing(addresses, options);
+}
+
+async function hasKeys({ nodes }: LocalCluster, options: OperationOptions): Promise<boolean> {
+  const pool = openPool(options);
+  try {
+    for (const node of serversIn(nodes)) {
+      const view = isRunning(node) ? await askLocalServer(pool, addressOf(node)) : undefined;
+      if (view !== undefined && (view.keyCount > 0 || (view.loading && view.role === 'master'))) return true;
+    }
+    return false;
+  } finally {
+    pool.close();
+  }
+}
+
+/** The nodes of a killed `trib up` may still be starting, or end because they were never told to run. */
+async function untilStartedOrEnded(
+  dir: string,
+  nodes: readonly LocalNode[],
+  clock: Clock,
+  access: NodeAccess,
+): Promise<void> {
+  for (const node of serversIn(nodes)) {
+    await waitUntilReady(fromEarlierRun(node), node.port, join(dir, node.dir), clock, access).catch(
+      (error: unknown) => {
+        if (isRunning(node)) throw error;
+      },
+    );
+  }
+}
+
+/** Waits until the cluster serves clients and its replicas are connected, then checks it. */
+export function untilServing(
+  seeds: readonly Address[],
+  options: OperationOptions,
+): AsyncGenerator<TribEvent, void> {
+  // Ctrl-C takes effect when the start is complete.
+  const waiting = { ...options, signal: undefined, client: singleAttempt(options.client) };
+  return withContext(waiting, async function* (context) {
+    const topology = await untilReady(context, {
+      seeds,
+      for: ['ok', 'converged', 'replicas'],
+      timeoutMs: readyTimeoutMs,
+      survey: checkedParts,
+    });
+    if (topology !== undefined) yield* checkTopology(context, topology, { seeds });
+  });
+}
+
+/** The password cannot be added or changed: running nodes, and the files of the others, still have the old one. */
+function requireSameCredentials(
+  dir: string,
+  { password }: LocalCluster,
+  given: Credentials | undefined,
+): Credentials | undefined {
+  if (password === undefined) {
+    if (given === undefined) return undefined;
+    throw new TribError(
+      'usage',
+      `The cluster in ${dir} was made without a password, which cannot be added now.`,
+      {
+        hint: 'Leave out --pass and --askpass, and unset REDISCLI_AUTH and VALKEYCLI_AUTH.',
+      },
+    );
+  }
+  const credentials = credentialsFor(dir, password, given);
+  requireSamePassword(dir, password, credentials);
+  return credentials;
+}
+
+function requireSameTls(dir: string, { tls }: LocalCluster, given: TlsChoice | undefined): void {
+  if (given === undefined) return;
+  if (tls === undefined) {
+    throw new TribError('usage', `The cluster in ${dir} was made without TLS, which cannot be added now.`, {
+      hint: 'Leave out --tls.',
+    });
+  }
+  const files = tlsFilesOf(dir, tls);
+  if (given === 'made' || isDeepStrictEqual(given, files)) return;
+  throw new TribError('usage', `The cluster in ${dir} keeps its own certificate, ${files.cert}.`, {
+    hint: 'Leave out --cert, --key and --cacert. To renew the certificate, replace the file.',
+  });
+}
+
+/** A node that was started by an earlier run of trib, which cannot observe its exit status. */
+function fromEarlierRun(node: LocalNode): RunningNode {
+  return { ...node, ended: () => (isRunning(node) ? undefined : 'ended'), release: () => {} };
+}

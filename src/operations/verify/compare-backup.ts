@@ -1,0 +1,43 @@
+/** Compares a data set with the files of a backup. */
+import type { FoundFile } from '../../plan/steps/restore-files.ts';
+import type { Ends } from '../../steps/sync-keys/ends.ts';
+import { KeyChecksums } from '../../transfer/backup/key-checksums.ts';
+import { readKeysOf } from '../../transfer/backup/validate.ts';
+import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import type { Findings } from './findings.ts';
+import type { Reading } from './reading.ts';
+
+/** Throws a TribError. */
+export async function compareBackup(
+  files: readonly FoundFile[],
+  { target, scope }: Omit<Ends, 'source'>,
+  findings: Findings,
+  reading: Reading,
+): Promise<void> {
+  const total = files.reduce((sum, { keys, otherKeys }) => sum + keys + otherKeys, 0);
+  const inFiles = new KeyChecksums(total);
+  reading.total += total;
+  for (const file of files) {
+    findings.strayKeys += file.strayKeys;
+    for await (const { keys } of readKeysOf(file)) {
+      const saved = keys.flatMap((key) => scope.fromSource(key) ?? []);
+      const found = await reading.retry(() => readKeys(target, saved));
+      for (const [index, entry] of saved.entries()) {
+        inFiles.add(entry);
+        const copy = found[index] as ReadKey;
+        const kind = findings.differenceBetween(entry, copy, target.nowMsOn(copy.moment.address) ?? 0);
+        if (kind !== undefined) findings.addDifference(nameOfKey(entry), kind);
+        else if (copy.object === undefined) findings.expiredKeys++;
+      }
+      reading.count(saved.length);
+    }
+  }
+  findings.keys += inFiles.size - findings.expiredKeys;
+  for await (const names of reading.keysOf(target)) {
+    for (const name of names.filter((each) => !inFiles.has(each))) {
+      findings.keys++;
+      findings.addDifference(nameOfKey(name), 'extra');
+    }
+  }
+}

@@ -1,0 +1,109 @@
+/** Compares two data sets that may be changing: a key differs only if it stays different for longer than a sync lags. */
+import { createHash } from 'node:crypto';
+import { delay } from '../../core/clock.ts';
+import { oneAhead } from '../../core/one-ahead.ts';
+import type { DataDifference } from '../../plan/reports.ts';
+import type { Ends } from '../../steps/sync-keys/ends.ts';
+import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
+import {
+  absentFrom,
+  portionsOf,
+  type ReadKey,
+  readKeys,
+  type SizedKey,
+  sizesOf,
+} from '../../transfer/live/read-keys.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import type { Entry } from '../../transfer/write/entries.ts';
+import type { Findings } from './findings.ts';
+import type { Reading } from './reading.ts';
+
+const maxSuspects = 20_000;
+const keysAtOnce = 1000;
+const firstPauseMs = 50;
+
+interface Suspect extends SizedKey {
+  kind: DataDifference['kind'];
+  /** For the source and the target: the last state, and whether it has changed in this period. */
+  digests: readonly string[];
+  hasChanged: readonly boolean[];
+}
+
+/** Throws a TribError. */
+export async function compareLive(
+  ends: Ends,
+  maxLagMs: number,
+  findings: Findings,
+  reading: Reading,
+): Promise<void> {
+  const { source, target } = ends;
+  const { clock } = source.pool;
+
+  /** Returns the keys that differ now. */
+  const compare = async (keys: readonly (SizedKey & Partial<Suspect>)[]): Promise<Suspect[]> => {
+    const differing: Suspect[] = [];
+    for (const portion of portionsOf(keys, keysAtOnce)) {
+      const [onSource, onTarget] = await reading.retry(() =>
+        Promise.all([readKeys(source, portion), readKeys(target, portion)]),
+      );
+      for (const [index, key] of portion.entries()) {
+        const [from, to] = [onSource[index] as ReadKey, onTarget[index] as ReadKey];
+        const nowMs = commonTime(source.nowMsOn(from.moment.address), target.nowMsOn(to.moment.address));
+        const kind = findings.differenceBetween(from, to, nowMs);
+        if (kind === undefined) continue;
+        const digests = [digestOf(from), digestOf(to)];
+        const hasChanged = digests.map(
+          (digest, side) => key.hasChanged?.[side] === true || digest !== (key.digests?.[side] ?? digest),
+        );
+        differing.push({ ...key, kind, digests, hasChanged });
+      }
+    }
+    return differing;
+  };
+
+  /** Watches keys for one period. Reports those that stay different, and returns those that change on both sides. */
+  const watch = async (suspects: readonly Suspect[]): Promise<Suspect[]> => {
+    let left = suspects.map((suspect): Suspect => ({ ...suspect, hasChanged: [] }));
+    // With so many differences the answer is known, and waiting would take hours.
+    let leftMs = findings.isFull ? 0 : maxLagMs;
+    for (let pauseMs = firstPauseMs; left.length > 0 && leftMs > 0; leftMs -= pauseMs, pauseMs *= 2) {
+      await delay(clock, Math.min(pauseMs, leftMs));
+      left = await compare(left);
+    }
+    const isChanging = ({ hasChanged: [from, to] }: Suspect): boolean => from === true && to === true;
+    for (const suspect of left)
+      if (!isChanging(suspect)) findings.addDifference(nameOfKey(suspect), suspect.kind);
+    return left.filter(isChanging);
+  };
+
+  const suspects: Suspect[] = [];
+  const decide = async (): Promise<void> => {
+    for (const key of await watch(await watch(suspects.splice(0)))) findings.addChanging(nameOfKey(key));
+  };
+  /** The keys of the source, then those that only the target has. */
+  async function* keysToCompare(): AsyncGenerator<SizedKey[], void> {
+    for (const side of [source, target]) {
+      for await (const listed of oneAhead(reading.keysOf(side))) {
+        const names = side === source ? listed : await reading.retry(() => absentFrom(source, listed));
+        yield await reading.retry(() => sizesOf(side, names));
+      }
+    }
+  }
+  // Only names and sizes are read ahead: values may be large.
+  for await (const keys of oneAhead(keysToCompare())) {
+    findings.keys += keys.length;
+    suspects.push(...(await compare(keys)));
+    if (suspects.length >= maxSuspects) await decide();
+  }
+  await decide();
+}
+
+/** What has expired by this time is ignored. A clock that is far ahead excuses nothing that clients see on the other side. */
+function commonTime(one: number | undefined, other: number | undefined): number {
+  if (one === undefined || other === undefined) return one ?? other ?? 0;
+  return Math.min(Math.max(one, other), Math.min(one, other) + clockToleranceMs);
+}
+
+function digestOf({ object, expireAtMs }: Entry): string {
+  return object === undefined ? '' : createHash('sha256').update(object.body).digest('base64') + expireAtMs;
+}

@@ -1,0 +1,120 @@
+/**
+ * Detects events between two states of a watch: failovers, nodes that stop or start answering, moves of slots. Pure.
+ */
+
+import { nameOfId, nodeById, type Topology } from '../../../cluster/topology.ts';
+import type { RunningJob } from '../../../context/jobs/messages.ts';
+import { counted } from '../../../core/counted.ts';
+import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { type Group, nameOf } from '../../../sentinel/group.ts';
+import type { EndedMove, MoveState } from './moves.ts';
+import type { NodeState } from './node-states.ts';
+
+type ChangeKind =
+  | 'promoted'
+  | 'demoted'
+  | 'silent'
+  | 'answers'
+  | 'joined'
+  | 'left'
+  | 'job-started'
+  | 'job-ended'
+  | 'move-started'
+  | 'move-ended'
+  | 'not-serving'
+  | 'serving';
+
+export interface LoggedEvent {
+  readonly unixMs: number;
+  readonly kind: ChangeKind;
+  /** A sentence that names nodes by address. */
+  readonly message: string;
+  /** IDs of the affected nodes. */
+  readonly nodes: readonly string[];
+}
+
+/** The part of a state in which changes are found. */
+export interface Observed {
+  readonly unixMs: number;
+  readonly topology: Topology;
+  /** Present for a group of Sentinels. */
+  readonly group?: Group | undefined;
+  /** Each master before its replicas, in a stable order. */
+  readonly nodes: readonly NodeState[];
+  /** trib processes that change the cluster, oldest first. */
+  readonly jobs: readonly RunningJob[];
+  readonly moves: readonly MoveState[];
+}
+
+type Log = (kind: ChangeKind, message: string, ...ids: readonly string[]) => void;
+
+export function changesBetween(before: Observed, now: Observed, ended: readonly EndedMove[]): LoggedEvent[] {
+  const events: LoggedEvent[] = [];
+  const log: Log = (kind, message, ...nodes) => events.push({ unixMs: now.unixMs, kind, message, nodes });
+  // A node that has left is only in the earlier topology.
+  const name = (id: string): string =>
+    nameOfId(nodeById(now.topology, id) ? now.topology : before.topology, id);
+  const whole = now.group === undefined ? 'cluster' : 'group';
+  const former = new Map(before.nodes.map((node) => [node.id, node]));
+  for (const node of now.nodes) {
+    const was = former.get(node.id);
+    if (was === undefined) log('joined', `${name(node.id)} joined the ${whole}.`, node.id);
+    else logNode(was, node, name, log);
+  }
+  for (const { id } of onlyIn(before.nodes, now.nodes)) log('left', `${name(id)} left the ${whole}.`, id);
+  logSentinels(before, now, log);
+  for (const { operation, host, pid } of onlyIn(now.jobs, before.jobs))
+    log('job-started', `trib ${operation} runs on ${host} (process ${pid}).`);
+  for (const { operation, host } of onlyIn(before.jobs, now.jobs))
+    log('job-ended', `trib ${operation} on ${host} has ended.`);
+  const logMove = (kind: ChangeKind, what: string, { sourceId, targetId }: EndedMove): void =>
+    log(kind, `${what} from ${name(sourceId)} to ${name(targetId)}.`, sourceId, targetId);
+  for (const move of now.moves)
+    if (
+      !before.moves.some(({ sourceId, targetId }) => move.sourceId === sourceId && move.targetId === targetId)
+    )
+      logMove('move-started', 'Slots are moving', move);
+  for (const move of ended) logMove('move-ended', `${counted(move.slotsMoved, 'slot')} moved`, move);
+  const [refused, refuses] = [refusesClients(before.topology), refusesClients(now.topology)];
+  if (!refused && refuses) log('not-serving', 'Nodes refuse clients: the cluster is down (CLUSTERDOWN).');
+  if (refused && !refuses) log('serving', 'The cluster serves clients again.');
+  return events;
+}
+
+function onlyIn<T extends { readonly id: string }>(these: readonly T[], others: readonly T[]): T[] {
+  return these.filter(({ id }) => !others.some((other) => other.id === id));
+}
+
+function logNode(was: NodeState, node: NodeState, name: (id: string) => string, log: Log): void {
+  const own = formatAddress(node.address);
+  if (was.role === 'replica' && node.role === 'master') {
+    const { masterId } = was;
+    if (masterId === undefined) log('promoted', `${own} is a master now.`, node.id);
+    else log('promoted', `${own} took over from ${name(masterId)}.`, node.id, masterId);
+  }
+  // Sentinels list a master that is down as a replica of its successor.
+  if (was.role === 'master' && node.role === 'replica' && node.silence === undefined) {
+    const ofMaster = node.masterId === undefined ? '' : ` of ${name(node.masterId)}`;
+    log('demoted', `${own} is a replica${ofMaster} now.`, node.id);
+  }
+  if (was.silence === undefined && node.silence !== undefined)
+    log('silent', `${own} stopped answering.`, node.id);
+  if (was.silence !== undefined && node.silence === undefined)
+    log('answers', `${own} answers again.`, node.id);
+}
+
+function logSentinels(before: Observed, { group }: Observed, log: Log): void {
+  for (const sentinel of group?.sentinels ?? []) {
+    const was = before.group?.sentinels.find(({ id }) => id === sentinel.id);
+    const name = nameOf(sentinel);
+    if (was === undefined) log('joined', `Sentinel ${name} joined the group.`, name);
+    else if (was.view !== undefined && sentinel.view === undefined)
+      log('silent', `Sentinel ${name} stopped answering.`, name);
+    else if (was.view === undefined && sentinel.view !== undefined)
+      log('answers', `Sentinel ${name} answers again.`, name);
+  }
+}
+
+function refusesClients({ nodes }: Topology): boolean {
+  return nodes.some(({ view }) => view?.state === 'fail');
+}

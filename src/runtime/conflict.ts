@@ -1,9 +1,0 @@
-/** Marks the refusals that another process causes. */
-import { TribError } from '../core/errors.ts';
-
-/** Another process changes the cluster, or has just done so. A new plan may succeed. */
-export class Conflict extends TribError {
-  constructor(message: string, options: { readonly hint: string }) {
-    super('unsafe', message, options);
-  }
-}

@@ -1,0 +1,128 @@
+/** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { isRefused } from '../client/dial.ts';
+import type { Peer } from '../client/peer.ts';
+import { OtherServer } from '../client/proof.ts';
+import type { Context } from '../context/context.ts';
+import { warning } from '../context/events.ts';
+import { TribError } from '../core/errors.ts';
+import type { NodeRef, Step } from '../plan/plan.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+
+export const noFailover = 'cluster-replica-no-failover';
+export const allowMigration = 'cluster-allow-replica-migration';
+
+type SettingStep = Extract<Step, { readonly kind: 'replica-failover' | 'replica-migration' }>;
+
+/** Tracks changes that later steps of the plan would restore. */
+export class TemporarySettings {
+  #changes: SettingStep[] = [];
+
+  begin(group: readonly Step[]): void {
+    for (const step of group) if (isSetting(step) && !step.allow) this.#changes.push(step);
+  }
+
+  end(group: readonly Step[]): void {
+    for (const step of group) {
+      if (isSetting(step) && step.allow)
+        this.#changes = this.#changes.filter(
+          (change) => !isDeepStrictEqual({ ...change, allow: true }, step),
+        );
+    }
+  }
+
+  /** Restores all settings at once after the plan ended early. */
+  async setBack(context: Context): Promise<void> {
+    for (const change of this.#changes.splice(0)) {
+      if (change.kind === 'replica-failover') await setBack(change.nodes, noFailover, 'no', context);
+      else await setBack([change.node], allowMigration, 'yes', context);
+    }
+  }
+}
+
+function isSetting(step: Step): step is SettingStep {
+  return step.kind === 'replica-failover' || step.kind === 'replica-migration';
+}
+
+/** Throws a TribError. */
+export async function setDirective(
+  node: Peer,
+  name: string,
+  value: string,
+  { pool }: Pick<Context, 'pool'>,
+): Promise<void> {
+  await pool.at(node).callOrFail(['CONFIG', 'SET', name, value], { repeatable: true });
+}
+
+/** "gone": nothing listens at its address, or another server does (see `displacementOf`). */
+export type Presence = 'there' | 'silent' | 'gone';
+
+/** Checks a node without waiting for one that is gone. */
+export async function presenceOf(node: NodeRef, { pool }: Pick<Context, 'pool'>): Promise<Presence> {
+  const client = pool.at(node);
+  const ask = (): Promise<Presence> =>
+    client.pipeline([['PING']]).then(
+      () => 'there',
+      (error: unknown) => {
+        if (error instanceof TribError)
+          return isRefused(error) || error instanceof OtherServer ? 'gone' : 'silent';
+        throw error;
+      },
+    );
+  const first = await ask();
+  // The connection may have broken long ago.
+  return first === 'silent' ? ask() : first;
+}
+
+/** For a node that is gone: the error that names the server at its address, if there is one. */
+export async function displacementOf(
+  node: NodeRef,
+  { pool }: Pick<Context, 'pool'>,
+): Promise<OtherServer | undefined> {
+  const error: unknown = await pool
+    .at(node)
+    .connect()
+    .catch((cause: unknown) => (cause instanceof TribError ? cause : Promise.reject(cause)));
+  return error instanceof OtherServer ? error : undefined;
+}
+
+/**
+ * Sets the directive on every reachable node. Reports the others with the required command, and returns false if one of
+ * them still runs. Throws no TribError.
+ */
+export async function setBack(
+  nodes: readonly NodeRef[],
+  name: string,
+  value: string,
+  context: Context,
+): Promise<boolean> {
+  const restoring = nodes.map(async (node) => {
+    if ((await presenceOf(node, context)) !== 'gone') return restoreDirective(node, name, value, context);
+    const other = await displacementOf(node, context);
+    if (other === undefined) return true;
+    const message = `${other.message} If that node still runs, set its ${name} to ${value} again.`;
+    context.emit(warning(message));
+    return true;
+  });
+  return !(await Promise.all(restoring)).includes(false);
+}
+
+/** Warns, and returns false, if the server refuses or does not answer. */
+export async function restoreDirective(
+  node: Peer,
+  name: string,
+  value: string,
+  context: Context,
+): Promise<boolean> {
+  try {
+    await setDirective(node, name, value, context);
+    return true;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    const { host, port } = node.address;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${value}`;
+    context.emit(warning(message));
+    return false;
+  }
+}

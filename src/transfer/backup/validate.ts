@@ -1,0 +1,256 @@
+/**
+ * Validates RDB files before a restore: first their checksums, then every item. A truncated, damaged or unsupported
+ * file is refused before the first key is written. Only reads.
+ */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import { counted } from '../../core/counted.ts';
+import { TribError } from '../../core/errors.ts';
+import { reasonOf } from '../../core/file-errors.ts';
+import { MANIFEST_FILE } from '../../plan/backup-manifest.ts';
+import type { FoundFile, VerifiedFile } from '../../plan/steps/restore-files.ts';
+import { RdbError } from '../../protocol/rdb/errors.ts';
+import { MARKED_END_BYTES, markBytesIn, RdbFileChecksum } from '../../protocol/rdb/file-checksum.ts';
+import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
+import { keySlot } from '../../protocol/slots/key-slot.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
+import { beginsAppendOnly, needsReplay, readBytesAt, stemOf } from './append-only.ts';
+import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
+import type { ListedFile } from './list-files.ts';
+import type { KeysBySlot } from './moved-slots.ts';
+import { judgeRest } from './rest-of-file.ts';
+
+const chunkBytes = 256 * 1024;
+
+/** What a file says about itself. */
+export interface Origin {
+  /** Unix ms. */
+  readonly savedAtMs: number | undefined;
+  readonly replicationId: string | undefined;
+}
+
+interface Verified {
+  readonly found: FoundFile;
+  readonly origin: Origin;
+  /** Empty if the slots of the file are unknown. */
+  readonly bySlot: KeysBySlot;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Throws a TribError that names the file and its fault. Calls `check` for every key of the file's slots, and waits for
+ * the promise that it may return.
+ */
+export async function validateFile(
+  { file, expected, slots, warning }: ListedFile,
+  onBytes: (bytes: number) => void,
+  check: (key: RdbKey) => Promise<void> | undefined,
+): Promise<Verified> {
+  const modifiedMs = Math.trunc((await statOf(file)).mtimeMs);
+  const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
+    async (error: unknown) => {
+      const mayHaveCommands = stemOf(file) === file && (await beginsAppendOnly(file));
+      throw mayHaveCommands ? await needsReplay(file, [file]) : error;
+    },
+  );
+  if (expected !== undefined && (expected.bytes !== bytes || expected.sha256 !== sha256)) {
+    throw damaged(
+      file,
+      `its ${expected.bytes === bytes ? 'SHA-256' : 'size'} differs from ${MANIFEST_FILE}, so it was changed or damaged`,
+    );
+  }
+  const scanner = scannerOf({ checksum: !endsWithChecksum });
+  const chunks = readItems(file, (done) => onBytes((bytes + done) / 2), scanner);
+  const { bySlot, ...contents } = await contentsOf(chunks, slots && SlotSet.fromRanges(slots), check);
+  const warnings = warning === undefined ? [] : [warning];
+  if (scanner.rest !== undefined)
+    warnings.push(
+      await judgeRest(file, scanner.rest).catch((error: unknown) => Promise.reject(asDamage(file, error))),
+    );
+  if (scanner.hasUnknownVersion)
+    warnings.push(
+      `${basename(file)} has RDB version ${scanner.version}, which is newer than this trib. It is read because every type and opcode in it is known.`,
+    );
+  if (contents.strayKeys > 0)
+    warnings.push(
+      `Left out: ${counted(contents.strayKeys, 'key')} in ${basename(file)} of slots that its master did not own. Clients did not see them, unless slots moved during the backup. To use them, copy the file alone into another folder.`,
+    );
+  const seconds = Number(scanner.aux.get('ctime'));
+  return {
+    found: { file, bytes, sha256, modifiedMs, ...contents, ...(slots && { slots }) },
+    origin: {
+      savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
+      replicationId: scanner.aux.get('repl-id'),
+    },
+    bySlot,
+    warnings,
+  };
+}
+
+type Contents = Pick<FoundFile, 'keys' | 'otherKeys' | 'strayKeys' | 'functions'> & Pick<Verified, 'bySlot'>;
+
+async function contentsOf(
+  chunks: AsyncIterable<readonly RdbItem[]>,
+  own: SlotSet | undefined,
+  check: (key: RdbKey) => Promise<void> | undefined,
+): Promise<Contents> {
+  let [keys, otherKeys, strayKeys] = [0, 0, 0];
+  const bySlot = { own: new SlotSet(), stray: new Map<number, number>() };
+  const functions: string[] = [];
+  const add = (key: RdbKey): Promise<void> | undefined => {
+    if (own !== undefined) {
+      const slot = keySlot(key.key);
+      if (!own.has(slot)) {
+        strayKeys++;
+        bySlot.stray.set(slot, (bySlot.stray.get(slot) ?? 0) + 1);
+        return undefined;
+      }
+      bySlot.own.add(slot);
+    }
+    if (key.db === 0) keys++;
+    else otherKeys++;
+    return check(key);
+  };
+  for await (const items of chunks) {
+    for (const item of items) {
+      if (item.kind === 'function') functions.push(item.code);
+      const checking = item.kind === 'key' ? add(item.key) : undefined;
+      if (checking !== undefined) await checking;
+    }
+  }
+  return { keys, otherKeys, strayKeys, functions, bySlot };
+}
+
+/** Reads the keys of a verified file's slots, one chunk at a time, and counts the others. Throws a TribError. */
+export async function* readKeysOf({
+  file,
+  slots,
+}: Pick<VerifiedFile, 'file' | 'slots'>): AsyncGenerator<{ keys: RdbKey[]; strayKeys: number }, void> {
+  const own = slots && SlotSet.fromRanges(slots);
+  for await (const items of readItems(file)) {
+    const chunk = { keys: [] as RdbKey[], strayKeys: 0 };
+    for (const item of items) {
+      if (item.kind !== 'key') continue;
+      if (own === undefined || own.has(keySlot(item.key.key))) chunk.keys.push(item.key);
+      else chunk.strayKeys++;
+    }
+    yield chunk;
+  }
+}
+
+/** Throws a TribError ("unsafe") if the file has changed since its verification. */
+export async function refuseChanged(verified: VerifiedFile): Promise<void> {
+  const { size, mtimeMs } = await statOf(verified.file);
+  if (size === verified.bytes && Math.trunc(mtimeMs) === verified.modifiedMs) return;
+  const { sha256 } = await readSums(verified.file, () => {});
+  if (sha256 === verified.sha256) return;
+  throw new TribError('unsafe', `${verified.file} has changed since the restore was planned.`, {
+    hint: 'Put the original file back, or start again with trib restore.',
+  });
+}
+
+function scannerOf({ checksum }: { readonly checksum: boolean }): RdbScanner {
+  return new RdbScanner({ anyVersion: true, allowsRest: true, checksum });
+}
+
+/** Reads the items of a verified file in order, one chunk at a time. Throws a TribError. */
+export async function* readItems(
+  file: string,
+  onBytes: (bytes: number) => void = () => {},
+  scanner = scannerOf({ checksum: false }),
+): AsyncGenerator<readonly RdbItem[], void> {
+  try {
+    for await (const { rdb } of chunksOf(file, onBytes)) yield scanner.feed(rdb);
+    scanner.end();
+  } catch (error) {
+    if (!isUnknownFormat(error, scanner)) throw asDamage(file, error);
+    throw new TribError(
+      'unsafe',
+      `${basename(file)} (RDB version ${scanner.version}) cannot be restored: ${error.message}.`,
+      { hint: howToLoadUnknown },
+    );
+  }
+}
+
+/** Throws a TribError unless the last bytes are the right checksum or none, or the file has a valid end before them. */
+async function checkSums(
+  file: string,
+  onBytes: (bytes: number) => void,
+): Promise<{ bytes: number; sha256: string; endsWithChecksum: boolean }> {
+  const { checksum, ...sums } = await readSums(file, onBytes);
+  try {
+    return { ...sums, endsWithChecksum: checksum.end() };
+  } catch (error) {
+    if ((await beginsAppendOnly(file)) || !(await endsEarlier(file))) throw asDamage(file, error);
+    return { ...sums, endsWithChecksum: false };
+  }
+}
+
+/** True if the file is valid up to an end before its last byte. Only parsing finds that end. */
+async function endsEarlier(file: string): Promise<boolean> {
+  const scanner = scannerOf({ checksum: true });
+  try {
+    for await (const _ of readItems(file, undefined, scanner)) if (scanner.rest !== undefined) return true;
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+  }
+  return false;
+}
+
+async function readSums(
+  file: string,
+  onBytes: (bytes: number) => void,
+): Promise<{ bytes: number; sha256: string; checksum: RdbFileChecksum }> {
+  const [sha256, checksum] = [createHash('sha256'), new RdbFileChecksum()];
+  let bytes = 0;
+  try {
+    for await (const { chunk, rdb } of chunksOf(file, onBytes)) {
+      checksum.feed(rdb);
+      sha256.update(chunk);
+      bytes += chunk.length;
+    }
+  } catch (error) {
+    throw asDamage(file, error);
+  }
+  return { bytes, sha256: sha256.digest('hex'), checksum };
+}
+
+/** `rdb`: the chunk without the mark of a diskless transfer. */
+async function* chunksOf(
+  file: string,
+  onBytes: (bytes: number) => void,
+): AsyncGenerator<{ readonly chunk: Buffer; readonly rdb: Buffer }, void> {
+  const rdbBytes = await bytesBeforeMark(file);
+  let bytes = 0;
+  for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes })) {
+    yield { chunk, rdb: chunk.subarray(0, Math.max(0, rdbBytes - bytes)) };
+    bytes += chunk.length;
+    onBytes(bytes);
+  }
+}
+
+async function bytesBeforeMark(file: string): Promise<number> {
+  const { size } = await stat(file);
+  const count = Math.min(size, MARKED_END_BYTES);
+  return size - markBytesIn(await readBytesAt(file, size - count, count));
+}
+
+async function statOf(file: string): Promise<{ size: number; mtimeMs: number }> {
+  try {
+    return await stat(file);
+  } catch (error) {
+    throw asDamage(file, error);
+  }
+}
+
+function asDamage(file: string, error: unknown): TribError {
+  if (error instanceof TribError) return error;
+  if (error instanceof RdbError) return damaged(file, error.message);
+  return new TribError('failed', `Cannot read ${file}: ${reasonOf(error)}.`);
+}
+
+function damaged(file: string, why: string): TribError {
+  return new TribError('failed', `${basename(file)} cannot be restored: ${why}.`);
+}
