@@ -4,13 +4,14 @@
  */
 
 import type { TribEvent } from '../context/events.ts';
-import { notesForServers, pacedSteps } from '../context/jobs/job.ts';
+import { notesForServers } from '../context/jobs/job.ts';
 import type { PaceChange } from '../context/jobs/messages.ts';
 import { RateMeter } from '../context/jobs/rate-meter.ts';
 import type { Pace, PaceLimits } from '../context/throttle/pace.ts';
 import { systemClock, type Timer } from '../core/clock.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { isInForeground } from '../core/platform.ts';
+import { kindOf } from '../plan/steps/kinds.ts';
 
 /** Signals that the terminal driver does not send in raw mode. */
 const signals: Readonly<Record<string, NodeJS.Signals>> = {
@@ -29,7 +30,6 @@ const longestPauseMs = 10_000;
 /** Short moves end before the hint appears. */
 const hintAfterMs = 3000;
 const hint = 'Keys: p pauses or continues, +/- change the rate';
-const withoutMigrate: ReadonlySet<string> = new Set(['sync-keys', 'restore-files']);
 
 export class PaceKeys {
   readonly #pace: Pace;
@@ -51,8 +51,8 @@ export class PaceKeys {
 
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
-    if (event.type === 'step-started' && pacedSteps.has(event.step.kind))
-      this.#start(withoutMigrate.has(event.step.kind) ? `${hint}.` : `${hint}, </> the maximum pause.`);
+    const pacing = event.type === 'step-started' ? kindOf(event.step).pacing : 'none';
+    if (pacing !== 'none') this.#start(pacing === 'restore' ? `${hint}.` : `${hint}, </> the maximum pause.`);
     if (event.type === 'keys-moved' || event.type === 'keys-written') this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;
     if (event.type === 'finished') this.stop();

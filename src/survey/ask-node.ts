@@ -164,7 +164,7 @@ export function replicationIn(info: InfoFields): Replication {
 }
 
 /** For a link that was never up, servers before 6.2 count from 1970. */
-export function linkDownSeconds(info: InfoFields): number | undefined {
+function linkDownSeconds(info: InfoFields): number | undefined {
   const seconds = infoNumber(info, 'master_link_down_since_seconds');
   return seconds !== undefined && seconds > 1e9 ? -1 : seconds;
 }

@@ -1,10 +1,12 @@
 /** Answers the questions of other trib processes about this run (running-jobs.ts). */
+
 import { hostname } from 'node:os';
 import type { ClientPool } from '../../client/pool.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
-import type { Plan, Step } from '../../plan/plan.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { kindOf } from '../../plan/steps/kinds.ts';
 import type { TribEvent } from '../events.ts';
 import type { Pace } from '../throttle/pace.ts';
 import { JobProgress } from './job-progress.ts';
@@ -17,15 +19,6 @@ export interface JobContext {
   /** Distinguishes this run from others. */
   readonly jobId: string;
 }
-
-/** Steps that move keys, so that their pace can be changed. */
-export const pacedSteps: ReadonlySet<Step['kind']> = new Set([
-  'move-slots',
-  'gather-keys',
-  'import-keys',
-  'restore-files',
-  'sync-keys',
-]);
 
 export class Job {
   readonly #context: JobContext;
@@ -75,7 +68,7 @@ export class Job {
 
   #change(change: PaceChange): string[] {
     const steps = this.#plan?.steps ?? [];
-    if (!steps.some(({ kind }) => pacedSteps.has(kind)))
+    if (!steps.some((step) => kindOf(step).pacing !== 'none'))
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
     this.#pace.change(change);
     const noPause = `A ${this.#plan?.operation} does not use MIGRATE, so --max-pause does not apply to it.`;
@@ -84,7 +77,7 @@ export class Job {
   }
 
   get #usesRestore(): boolean {
-    return this.#plan?.operation === 'sync' || this.#plan?.operation === 'restore';
+    return this.#plan?.steps.some((step) => kindOf(step).pacing === 'restore') ?? false;
   }
 
   #describe(): RunningJob {

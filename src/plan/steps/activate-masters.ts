@@ -36,4 +36,5 @@ export const activateMastersKind: StepKind<ActivateMasters> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -44,4 +44,5 @@ export const adoptKind: StepKind<Adopt> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };

@@ -32,6 +32,7 @@ export const assignSlotsKind: StepKind<AssignSlots> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };
 
 function holdersOf({ node, through }: AssignSlots): NodeRef[] {

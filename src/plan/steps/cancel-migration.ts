@@ -36,4 +36,5 @@ export const cancelMigrationKind: StepKind<CancelMigration> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -55,6 +55,7 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 export const dropClaimKind: StepKind<DropClaim> = {
@@ -70,6 +71,7 @@ export const dropClaimKind: StepKind<DropClaim> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
@@ -85,6 +87,7 @@ export const announceSlotsKind: StepKind<AnnounceSlots> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 function endsOf({ node, target }: TakeSlots): NodeRef[] {

@@ -22,6 +22,7 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
 };
 
@@ -55,6 +56,7 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
   isAuxiliary: true,
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
 };

@@ -49,6 +49,7 @@ export const failoverKind: StepKind<Failover> = {
   predict: ({ replica, master }, roles) => roles.promote(replica.id, master.id),
   isDone: ({ replica }, { topology }) => nodeById(topology, replica.id)?.role === 'master',
   runs: 'together',
+  pacing: 'none',
   follow(step, masterNow) {
     // The other ways are for an unreachable master, and do not wait for an election.
     if (step.way !== 'manual') return step;
@@ -77,6 +78,7 @@ export const takeOverKind: StepKind<TakeOver> = {
   predict: ({ node, master }, roles) => roles.promote(node.id, master.id),
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
   follow(step, masterNow) {
     const master = masterNow(step.master);
     return master.id === step.node.id ? step : { ...step, master };

@@ -34,4 +34,5 @@ export const forgetKind: StepKind<Forget> = {
   predict: ({ id }, roles) => roles.remove(id),
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

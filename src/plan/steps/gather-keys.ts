@@ -26,4 +26,5 @@ export const gatherKeysKind: StepKind<GatherKeys> = {
   predict: none,
   isDone: notShown,
   runs: 'paired',
+  pacing: 'migrate',
 };

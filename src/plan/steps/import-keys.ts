@@ -68,4 +68,5 @@ export const importKeysKind: StepKind<ImportKeys> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'migrate',
 };

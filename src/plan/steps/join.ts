@@ -35,6 +35,7 @@ export const joinKind: StepKind<Join> = {
   predict: ({ node }, roles) => roles.add(node),
   isDone: ({ node }, { topology }) => topology.nodes.length > 1 && nodeById(topology, node.id) !== undefined,
   runs: 'together',
+  pacing: 'none',
 };
 
 function idsKnownTo(topology: Topology, members: readonly NodeRef[]): Set<string> {

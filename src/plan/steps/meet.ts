@@ -25,6 +25,7 @@ export const meetKind: StepKind<Meet> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };
 
 export const waitJoinedKind: StepKind<WaitJoined> = {

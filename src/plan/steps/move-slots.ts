@@ -47,6 +47,7 @@ export const moveSlotsKind: StepKind<MoveSlots> = {
   predict: ({ slots, source, target }, roles) => roles.move(slots, source.id, target.id),
   isDone: (step, evidence) => ownsAll(step, evidence.topology) && slotsAreSettled(step, evidence),
   runs: 'paired',
+  pacing: 'migrate',
   follow(step, masterNow) {
     const [source, target] = [masterNow(step.source), masterNow(step.target)];
     if (source.id === target.id) return undefined;

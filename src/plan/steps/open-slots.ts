@@ -45,6 +45,7 @@ export const openSlotsKind: StepKind<OpenSlots> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 export const closeSlotsKind: StepKind<CloseSlots> = {
@@ -65,6 +66,7 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
@@ -80,6 +82,7 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
   predict: none,
   isDone: slotsAreSettled,
   runs: 'together',
+  pacing: 'none',
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */

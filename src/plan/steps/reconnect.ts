@@ -23,4 +23,5 @@ export const reconnectKind: StepKind<Reconnect> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

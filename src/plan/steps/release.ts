@@ -21,4 +21,5 @@ export const releaseKind: StepKind<Release> = {
   predict: ({ node }, roles) => roles.setMaster(node.id, undefined),
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -29,4 +29,5 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -25,5 +25,6 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
   predict: ({ node }, roles) => roles.keepAsMaster(node.id),
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
   follow: (step, masterNow) => ({ ...step, node: masterNow(step.node) }),
 };

@@ -54,6 +54,7 @@ export const replicateKind: StepKind<Replicate> = {
   predict: ({ node, master }, roles) => roles.setMaster(node.id, master.id),
   isDone: (step, { topology }) => follows(step, topology),
   runs: 'together',
+  pacing: 'none',
   follow(step, masterNow) {
     const master = masterNow(step.master);
     return master.id === step.node.id ? undefined : { ...step, master };

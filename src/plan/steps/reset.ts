@@ -19,4 +19,5 @@ export const resetKind: StepKind<Reset> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -53,6 +53,7 @@ export const restartKind: StepKind<Restart> = {
   predict: none,
   isDone: (step, { topology }) => restartedNode(step, topology) !== undefined,
   runs: 'alone',
+  pacing: 'none',
 };
 
 export const failBackKind: StepKind<FailBack> = {
@@ -73,6 +74,7 @@ export const failBackKind: StepKind<FailBack> = {
   isDone: ({ node }, { topology, awaitsRestart }) =>
     !awaitsRestart(node.id) && nodeById(topology, node.id)?.role === 'master',
   runs: 'alone',
+  pacing: 'none',
 };
 
 /** The node, if it answers with a new run ID. */

@@ -77,6 +77,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'restore',
 };
 
 export const loadFunctionsKind: StepKind<LoadFunctions> = {
@@ -92,6 +93,7 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };
 
 function filesSchema({ text, count, slots }: Fields): v.GenericSchema<unknown, VerifiedFile[]> {

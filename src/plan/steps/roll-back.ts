@@ -40,6 +40,7 @@ export const rollBackKind: StepKind<RollBack> = {
   isDone: slotsAreSettled,
   // It changes the claims of a master that may be the bystander of the next one.
   runs: 'alone',
+  pacing: 'none',
 };
 
 /**

@@ -59,6 +59,7 @@ export const sentinelFailoverKind: StepKind<SentinelFailover> = {
   predict: none,
   isDone: notShown,
   runs: 'alone',
+  pacing: 'none',
 };
 
 function masterOf({ master, masterId }: SentinelFailover): NodeRef[] {

@@ -19,4 +19,5 @@ export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

@@ -21,4 +21,5 @@ export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
 };

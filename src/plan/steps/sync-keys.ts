@@ -90,4 +90,5 @@ export const syncKeysKind: StepKind<SyncKeys> = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'restore',
 };

@@ -31,6 +31,7 @@ export const onlyWaits = {
   predict: none,
   isDone: notShown,
   runs: 'together',
+  pacing: 'none',
   isAuxiliary: true,
 } as const;
 
