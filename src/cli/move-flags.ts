@@ -3,8 +3,7 @@
 import { boolean, option } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { bigKeysPolicies, defaultMoveOptions, engines, type MoveOptions } from '../plan/plan.ts';
-import type { FlagsOf } from './flags.ts';
-import { milliseconds, wholeNumber } from './flags.ts';
+import { type FlagsOf, milliseconds, wholeNumber } from './flags.ts';
 
 export type MoveFlags = FlagsOf<typeof moveFlags>;
 

@@ -1,8 +1,7 @@
 /** Flags of the commands that can run a rolling restart. */
 
 import { string } from '@oclif/core/flags';
-import type { FlagsOf } from './flags.ts';
-import { seconds } from './flags.ts';
+import { type FlagsOf, seconds } from './flags.ts';
 
 export type RestartFlags = FlagsOf<typeof restartFlags>;
 

@@ -3,8 +3,7 @@ import { string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { normalSelection, type Selection } from '../core/selection.ts';
 import { splitAddresses } from '../protocol/text/addresses.ts';
-import type { FlagsOf } from './flags.ts';
-import { wholeNumber } from './flags.ts';
+import { type FlagsOf, wholeNumber } from './flags.ts';
 
 export type DatabaseFlags = FlagsOf<typeof databaseFlags> & { readonly from?: string | undefined };
 

@@ -5,8 +5,7 @@ import type { TlsSettings } from '../client/tls.ts';
 import { TribError } from '../core/errors.ts';
 import { type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import type { FlagsOf } from './flags.ts';
-import type { DatabaseFlags } from './selection-flags.ts';
-import { selectionFlags, selectionOf } from './selection-flags.ts';
+import { type DatabaseFlags, selectionFlags, selectionOf } from './selection-flags.ts';
 import { sourceFlags } from './source-flags.ts';
 import { type TlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
 

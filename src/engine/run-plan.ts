@@ -6,8 +6,7 @@
 
 import type { Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
-import type { Finished, TribEvent } from '../context/events.ts';
-import { warning } from '../context/events.ts';
+import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { refuseBesideJobs } from '../context/jobs/refuse-beside-jobs.ts';
 import type { Plan } from '../plan/plan.ts';

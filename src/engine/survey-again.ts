@@ -11,8 +11,7 @@ import {
   type Silence,
   type Topology,
 } from '../cluster/topology.ts';
-import type { TribEvent } from '../context/events.ts';
-import { note } from '../context/events.ts';
+import { note, type TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { changesBetween, whyNotAsApproved } from '../plan/changes.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -8,8 +8,7 @@
 import type { ClientPool } from '../client/pool.ts';
 import type { ClusterNode } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
-import type { TribEvent } from '../context/events.ts';
-import { note } from '../context/events.ts';
+import { note, type TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { delay, type Timer } from '../core/clock.ts';
 import { compareTexts } from '../core/compare-texts.ts';

@@ -6,11 +6,15 @@ import { TribError } from '../core/errors.ts';
 import { freePorts, portsFrom } from '../core/ports.ts';
 import type { Random } from '../core/random.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
-import type { Engine } from './engine.ts';
-import { programOf } from './engine.ts';
+import { type Engine, programOf } from './engine.ts';
 import { passwordDirectives } from './password.ts';
-import type { StartedNode, WaitingNode } from './process.ts';
-import { prepareNodeProcess, stopProcesses, waitUntilReady } from './process.ts';
+import {
+  prepareNodeProcess,
+  type StartedNode,
+  stopProcesses,
+  type WaitingNode,
+  waitUntilReady,
+} from './process.ts';
 import type { LocalCluster, LocalNode } from './state.ts';
 import { type ClusterTls, type Directives, listenDirectives } from './tls.ts';
 

@@ -3,16 +3,14 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import type { Finished, TribEvent } from '../../context/events.ts';
-import type { Plan, Step } from '../../plan/plan.ts';
-import { describeStep } from '../../plan/plan.ts';
+import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { Session } from '../session.ts';
 import { checkLines } from './check-lines.ts';
 import { groupCheckLines } from './group/lines.ts';
 import { labelled } from './marks.ts';
 import { clusterInfoLines } from './node-lines.ts';
-import type { Output, PipeOutput } from './output.ts';
-import { linesFor, type View } from './output.ts';
+import { linesFor, type Output, type PipeOutput, type View } from './output.ts';
 import { stepLines } from './plan-lines.ts';
 import { capital } from './terminal/text.ts';
 

@@ -1,7 +1,6 @@
 /** Words the preflight and the account of a plan, alike for pipes and terminals. */
 
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
+import { note, type TribEvent, warning } from '../../context/events.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';

@@ -2,8 +2,14 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import type { ChangeFlags, FlagsOf } from '../../cli/flags.ts';
-import { dataLossFlags, guardFlags, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
+import {
+  type ChangeFlags,
+  dataLossFlags,
+  type FlagsOf,
+  guardFlags,
+  planFlags,
+  waitForNodesFlags,
+} from '../../cli/flags.ts';
 import type { Unfinished } from '../../cli/journal.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';

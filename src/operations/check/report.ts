@@ -1,7 +1,6 @@
 /** Runs `trib info`, `trib nodes` and `trib slots`, which query the cluster once and show it. */
 
-import type { Session } from '../../cli/session.ts';
-import { writeJson } from '../../cli/session.ts';
+import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';

@@ -1,8 +1,7 @@
 /** Moves all slots of a master to the others. */
 
 import { nameOfId, nameOfNode, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note } from '../../context/events.ts';
+import { note, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';

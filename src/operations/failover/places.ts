@@ -3,8 +3,7 @@
 import type { ClientPool } from '../../client/pool.ts';
 import { type PlaceKind, placeOf } from '../../cluster/spread.ts';
 import { type ClusterNode, namesOf, type Topology } from '../../cluster/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note } from '../../context/events.ts';
+import { note, type TribEvent } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { onHost } from '../../survey/named-node.ts';

@@ -6,8 +6,7 @@ import { isUp } from '../../cluster/node-state.ts';
 import { writeRefusalsOf, writeSettings } from '../../cluster/refused-writes.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 

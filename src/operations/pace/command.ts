@@ -2,14 +2,12 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import type { FlagsOf } from '../../cli/flags.ts';
-import { milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
+import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
 import { seedsOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { describeJob } from '../../context/jobs/job-text.ts';
-import type { PaceChange } from '../../context/jobs/messages.ts';
-import { longestPauseMs, maxKeysPerSecond } from '../../context/jobs/messages.ts';
+import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { changePace, type PacedJob } from './run.ts';

@@ -2,8 +2,7 @@
 
 import { boolean, option, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import type { FlagsOf } from '../../cli/flags.ts';
-import { decimalNumber, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
+import { decimalNumber, type FlagsOf, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { seedsOf } from '../../cli/seeds.ts';

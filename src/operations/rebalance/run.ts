@@ -3,8 +3,7 @@
 import { findProblems } from '../../cluster/health.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
+import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';

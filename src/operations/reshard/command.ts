@@ -3,8 +3,7 @@
 import { string } from '@oclif/core/flags';
 import { Asker, type Choice } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
-import type { FlagsOf } from '../../cli/flags.ts';
-import { guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
+import { type FlagsOf, guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { NothingToDo, Runner } from '../../cli/runner.ts';
 import { seedsOf } from '../../cli/seeds.ts';

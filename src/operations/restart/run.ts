@@ -2,8 +2,7 @@
 
 import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/restart-risks.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';

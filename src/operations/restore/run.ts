@@ -6,8 +6,7 @@
 import { findProblems } from '../../cluster/health.ts';
 import { slotHolders } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';

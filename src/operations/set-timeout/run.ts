@@ -1,7 +1,6 @@
 /** Sets the node timeout of all nodes. */
 
-import type { TribEvent } from '../../context/events.ts';
-import { warning } from '../../context/events.ts';
+import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';

@@ -1,8 +1,7 @@
 /** Output of `trib slots`. */
 import { clusterData } from '../../cli/views/data.ts';
 import { slotMapLines } from '../../cli/views/slot-map.ts';
-import type { Topology } from '../../cluster/topology.ts';
-import { mastersOf, slotOwners } from '../../cluster/topology.ts';
+import { mastersOf, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
 import { lines, migrationLines, type Report } from '../check/report.ts';
 

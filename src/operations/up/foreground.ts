@@ -3,8 +3,7 @@
 import { once } from 'node:events';
 import { resolve } from 'node:path';
 import { onSignals, type SignalName, signalCodes } from '../../cli/interrupts.ts';
-import type { Session } from '../../cli/session.ts';
-import { writeJson } from '../../cli/session.ts';
+import { type Session, writeJson } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';

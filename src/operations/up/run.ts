@@ -4,8 +4,7 @@
  */
 
 import { join } from 'node:path';
-import type { Finished, TribEvent } from '../../context/events.ts';
-import { note } from '../../context/events.ts';
+import { type Finished, note, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';

@@ -15,8 +15,7 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { type Context, defaultJoinTimeoutMs, stillWaiting } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
+import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';

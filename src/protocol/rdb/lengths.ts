@@ -2,8 +2,7 @@
  * Reads and writes RDB lengths: 6, 14, 32 or 64 bits, depending on the two high bits of the first byte. If both bits
  * are set, the other six are the number of a special encoding. Source: Redis rdb.c rdbSaveLen, rdbLoadLenByRef.
  */
-import type { ByteReader, ByteWriter } from '../../core/bytes.ts';
-import { BytesError } from '../../core/bytes.ts';
+import { type ByteReader, BytesError, type ByteWriter } from '../../core/bytes.ts';
 
 const LENGTH_32_BITS = 0x80;
 const LENGTH_64_BITS = 0x81;

@@ -3,8 +3,7 @@
  * Source: https://redis.io/commands/cluster-nodes, Redis cluster.c clusterGenNodeDescription and clusterLoadConfig.
  */
 
-import type { SlotRange } from '../slots/slot-set.ts';
-import { formatRange, isSlot } from '../slots/slot-set.ts';
+import { formatRange, isSlot, type SlotRange } from '../slots/slot-set.ts';
 
 export type NodeFlag =
   | 'myself'

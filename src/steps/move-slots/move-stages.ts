@@ -4,8 +4,7 @@
  * gossip.
  */
 
-import type { StepContext } from '../../context/context.ts';
-import { uninterruptible } from '../../context/context.ts';
+import { type StepContext, uninterruptible } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';

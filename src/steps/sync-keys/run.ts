@@ -3,8 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { ifFailed } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
-import type { TribEvent } from '../../context/events.ts';
-import { note, warning } from '../../context/events.ts';
+import { note, type TribEvent, warning } from '../../context/events.ts';
 import { delay, within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { SyncProgress } from '../../plan/reports.ts';

@@ -5,8 +5,7 @@
  * wait. So MIGRATE commands whose replies arrive together are measured together.
  */
 
-import type { Command, Reply } from '../../client/command.ts';
-import { ReplyError } from '../../client/command.ts';
+import { type Command, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { nextTurn } from '../../core/real-time.ts';
