@@ -3,7 +3,7 @@
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
-import { movedText, stepLines } from '../../cli/views/plan-lines.ts';
+import { movedText } from '../../cli/views/plan-lines.ts';
 import { notice, paragraph } from '../../cli/views/terminal/text.ts';
 import type { DifferenceKind } from '../../plan/reports.ts';
 import { output as create, preview } from '../create/lines.ts';
@@ -26,7 +26,7 @@ export const diffOutput: Output = {
 
 /** Nodes that are not in a cluster yet get the plan of `trib create`. */
 export const output: Output = {
-  pipe: { on: { compared: linesOf }, planned: stepLines },
+  pipe: { on: { compared: linesOf } },
   terminal: {
     preview: (plan) =>
       plan.operation === 'create'
