@@ -1,4 +1,5 @@
 import { defineConfig, type Plugin } from 'vitest/config';
+import { LongestFirst } from './test/tiers/order.ts';
 import { knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
 
 /** Applies TRIB_ENGINES to one project; the option --tagsFilter would apply to all. */
@@ -48,6 +49,7 @@ export default defineConfig({
     setupFiles: ['test/helpers/programs/private-state.ts', 'test/helpers/programs/no-extra-authorities.ts'],
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,
+    sequence: { sequencer: LongestFirst },
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.
     isolate: false,
     // Ends tests that hang; on a busy machine a test that starts a dozen servers takes a minute.

@@ -131,5 +131,5 @@ if (name === undefined) {
   const { vitest, env } = searches[name];
   runNode('scripts/build.mjs');
   if (vitest === undefined) await runBundled(`test/stress/${name}.ts`, args);
-  else runNode('node_modules/vitest/vitest.mjs', ['run', ...vitest, ...args], env);
+  else runNode('node_modules/vitest/vitest.mjs', ['run', ...vitest, ...args], { ...env, TRIB_LONG: '1' });
 }

@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { type Ran, trib } from '../helpers/programs/run.ts';
 import { startAlone } from '../helpers/servers/clusters.ts';
-import { describeOnRedis7, needs } from '../helpers/servers/engines.ts';
+import { needs } from '../helpers/servers/engines.ts';
 import { live, useSetUp, withPassword } from './connections.shared.ts';
 
 const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
 const ipv6Note = hasIpv6 ? '' : ' (skipped: this machine has no IPv6)';
 
-describeOnRedis7('connecting to a cluster', (redis7) => {
-  useSetUp(redis7);
+describe('connecting to a cluster', needs('redis-server'), () => {
+  useSetUp({ engine: 'redis-server' });
 
   it('skips a node that accepts connections but never replies', async () => {
     const silent = createServer(() => {});

@@ -3,11 +3,12 @@ import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startProgram } from '../helpers/programs/running-program.ts';
 import { countKeys, slotCountsOf } from '../helpers/servers/clusters.ts';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { expectAllMoved, jobsOf, live, seed, slots, startReshard, useSetUp } from './running-jobs.shared.ts';
 
-describeOn(allEngines, (engine) => {
+// The jobs move with MIGRATE and find each other in the same way on any server.
+describeOn(byDefault('bundled', 'redis-server'), (engine) => {
   useSetUp(engine);
 
   it('a second reshard, rebalance or drain names the running job; trib pace controls it', async () => {

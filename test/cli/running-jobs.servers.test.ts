@@ -3,7 +3,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { countOpenSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { countKeys, slotCountsOf } from '../helpers/servers/clusters.ts';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import {
   expectAllMoved,
@@ -16,7 +16,8 @@ import {
   useSetUp,
 } from './running-jobs.shared.ts';
 
-describeOn(allEngines, (engine) => {
+// The jobs move with MIGRATE and find each other in the same way on any server.
+describeOn(byDefault('redis-server'), (engine) => {
   useSetUp(engine);
 
   it('fix skips the slots of a running reshard and repairs others', async () => {

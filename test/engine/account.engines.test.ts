@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { allEngines, byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { withPause } from './account.shared.ts';
 import { limit, Scene, succeed, waysOf, worksOn } from './scene.ts';
 
@@ -9,7 +9,9 @@ describeOn(allEngines, (engine) => {
     const { account } = await succeed(scene.begin());
     expect(account).toMatchObject({ sent: 500, found: 500, evicted: 0, leftOnSource: 0, missing: [] });
   });
+});
 
+describeOn(byDefault('bundled', 'redis-server'), (engine) => {
   if (worksOn(engine, 'import'))
     it('fails an import that leaves keys on its source, and finishes it the next time', async () => {
       const scene = await Scene.start({ engine, command: 'import', keys: 900 }, onTestFinished);

@@ -1,13 +1,14 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { fix, type MoveOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { withPause } from './account.shared.ts';
 import { startClients } from './clients.ts';
 import { runToEnd, Scene, succeed, worksOn } from './scene.ts';
 
-describeOn(allEngines, (engine) => {
+// These moves use MIGRATE. Only Valkey differs there: its replicas copy open slots.
+describeOn(byDefault('redis-server', 'valkey-9'), (engine) => {
   it.concurrent('reports the keys of a target that restarts empty', async ({ onTestFinished }) => {
     const scene = await Scene.start({ engine, command: 'reshard', way: 'migrate' }, onTestFinished);
     const ran = await withPause(scene, async () => {
@@ -39,6 +40,9 @@ describeOn(allEngines, (engine) => {
           if (type !== 'retrying' || !target.isRunning) return;
           await target.kill();
           await replica.call('CLUSTER', 'FAILOVER', 'TAKEOVER');
+          // trib goes on when the nodes have given up on the dead master.
+          for (const node of scene.servers)
+            if (node.isRunning) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 4000);
         },
       );
       const lost = await scene.lostKeys();

@@ -9,7 +9,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import type { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { announceLossyPorts, losableValue } from '../helpers/faults/lossy-port.ts';
-import { allEngines, describeOn, on, type TestEngine } from '../helpers/servers/engines.ts';
+import { allEngines, byDefault, describeOn, on, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { follow } from './clients.ts';
 import { type Ran, runToEnd, succeed, waysOf } from './scene.ts';
@@ -107,30 +107,29 @@ async function startTraffic(
 
 describeOn(allEngines, (engine) => {
   const options = { timeout: 180_000 * seeds };
-  it.each(waysOf(engine, 'reshard'))(
-    'reports a target that silently drops keys (%s)',
-    options,
-    async (way) => {
-      const run = await startMoves(engine, way);
-      const missed: string[] = [];
-      let doubts = 0;
-      for (let seed = 0; seed < seeds; seed++) {
-        const { code, text, account } = await run(seed, lostPerMille);
-        const isLoss =
-          code === 1 && text.includes('loses keys that it has acknowledged') && account?.missing.length;
-        // One DEL could explain a loss in one slot. On a starved machine, clients also delete many keys between two looks.
-        if (!isLoss && account?.doubt?.includes('right after their arrival')) doubts++;
-        else if (!isLoss) missed.push(`seed ${seed}: exit code ${code}, ${account?.doubt} ${text}`);
-      }
-      if (seeds > 1)
-        console.log(
-          `${engine}, ${way}: ${seeds - doubts - missed.length} losses and ${doubts} doubts of ${seeds}`,
-        );
-      expect(missed).toEqual([]);
-    },
-  );
+  // MIGRATE takes the same path on any server.
+  const testsMigrate = byDefault('redis-server').includes(engine);
+  const ways = waysOf(engine, 'reshard').filter((way) => way === 'atomic' || testsMigrate);
+  it.each(ways)('reports a target that silently drops keys (%s)', options, async (way) => {
+    const run = await startMoves(engine, way);
+    const missed: string[] = [];
+    let doubts = 0;
+    for (let seed = 0; seed < seeds; seed++) {
+      const { code, text, account } = await run(seed, lostPerMille);
+      const isLoss =
+        code === 1 && text.includes('loses keys that it has acknowledged') && account?.missing.length;
+      // One DEL could explain a loss in one slot. On a starved machine, clients also delete many keys between two looks.
+      if (!isLoss && account?.doubt?.includes('right after their arrival')) doubts++;
+      else if (!isLoss) missed.push(`seed ${seed}: exit code ${code}, ${account?.doubt} ${text}`);
+    }
+    if (seeds > 1)
+      console.log(
+        `${engine}, ${way}: ${seeds - doubts - missed.length} losses and ${doubts} doubts of ${seeds}`,
+      );
+    expect(missed).toEqual([]);
+  });
 
-  it.each(waysOf(engine, 'reshard'))('raises no alarm for a healthy target (%s)', options, async (way) => {
+  it.each(ways)('raises no alarm for a healthy target (%s)', options, async (way) => {
     const run = await startMoves(engine, way);
     const alarms: string[] = [];
     for (let seed = 0; seed < seeds; seed++) {
@@ -139,6 +138,8 @@ describeOn(allEngines, (engine) => {
     }
     expect(alarms).toEqual([]);
   });
+
+  if (!testsMigrate) return;
 
   it('stops early if no key arrives', options, async () => {
     const { code, account } = await (await startMoves(engine, 'migrate'))(0, 1000);

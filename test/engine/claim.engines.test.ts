@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { defaultMoveOptions, delNode, type OperationOptions, reshard } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { allEngines, describeOn, isRedis6 } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, isRedis6 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { runToEnd, Scene, succeed } from './scene.ts';
 
@@ -14,7 +14,8 @@ function together(): NonNullable<OperationOptions['approve']> {
     });
 }
 
-describeOn(allEngines, (engine) => {
+// A claim uses only commands that all servers have.
+describeOn(byDefault('bundled', 'redis-server'), (engine) => {
   const start = (): Promise<Scene> =>
     Scene.start({ engine, command: 'reshard', way: 'migrate', keys: 600 }, onTestFinished);
 

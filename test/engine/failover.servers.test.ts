@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { moveThroughFailover } from '../helpers/faults/failover-scene.ts';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { allServers, byDefault, describeOn } from '../helpers/servers/engines.ts';
 
-// `npm run test:long -- failovers` runs many more.
-describeOn(allEngines, (engine) => {
+// `npm run test:long -- failovers` runs many more. atomic-migration.servers.test.ts fails bundled nodes over.
+describeOn(byDefault(...allServers), (engine) => {
   it.each(['source', 'target'] as const)(
     'A master killed during a move loses no write that was acknowledged and replicated (%s)',
     async (victim) => {

@@ -7,7 +7,7 @@
 import { expect, it } from 'vitest';
 import { fix, type MoveOptions, type OperationOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { isRedis6, type TestEngine } from '../helpers/servers/engines.ts';
+import { byDefault, isRedis6, type TestEngine } from '../helpers/servers/engines.ts';
 import {
   type CommandName,
   infoOf,
@@ -317,6 +317,15 @@ function isInSample(engine: TestEngine, command: CommandName, turn: number): boo
   return engine === 'bundled' && (promotions.includes(command) || command === moves[turn % moves.length]);
 }
 
+/**
+ * MIGRATE takes the same path on any server, but for a move that stops on Valkey, whose replicas copy open slots and
+ * whose roll-back differs.
+ */
+function isWayInSample(engine: TestEngine, way: MoveOptions['engine'], { result }: Hazard): boolean {
+  if (way === 'atomic' || (engine === 'valkey-9' && result === 'stopped')) return true;
+  return byDefault('bundled', 'redis-server').includes(engine);
+}
+
 /** The quick cases are those of a reshard without replicas. */
 export function itSurvivesHazards(engine: TestEngine, cases: 'quick' | 'slow'): void {
   for (const [turn, hazard] of hazards.entries()) {
@@ -324,7 +333,7 @@ export function itSurvivesHazards(engine: TestEngine, cases: 'quick' | 'slow'): 
       (each) => worksOn(engine, each) && isInSample(engine, each, turn),
     )) {
       for (const way of waysOf(engine, command).filter(
-        (each) => hazard.appliesTo?.(engine, each) !== false,
+        (each) => hazard.appliesTo?.(engine, each) !== false && isWayInSample(engine, each, hazard),
       )) {
         const isQuick = command === 'reshard' && !hazard.hasReplicas;
         if (isQuick !== (cases === 'quick')) continue;

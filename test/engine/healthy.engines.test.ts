@@ -4,13 +4,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { defaultMoveOptions, drain, rebalance } from '../../src/index.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
-import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { infoOf, limit, succeed } from './scene.ts';
 
 const times = <T>(count: number, make: (index: number) => T): T[] =>
   Array.from({ length: count }, (_, index) => make(index));
 
-describeOn(allEngines, (engine) => {
+describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
   it.each(['drain', 'rebalance'])('respects unequal limits in %s', async (command) => {
     const cluster = await startCluster({ ...on(engine), config: { appendonly: 'no' } });
     onTestFinished(() => cluster.stop());

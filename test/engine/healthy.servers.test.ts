@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { Command } from '../../src/client/command.ts';
 import { seededRandom } from '../../src/core/random.ts';
-import { allEngines, describeOn } from '../helpers/servers/engines.ts';
+import { allEngines, describeOn, hasTurn } from '../helpers/servers/engines.ts';
 import { startClients } from './clients.ts';
 import { infoOf, limit, runToEnd, Scene, succeed, waysOf, worksOn } from './scene.ts';
 
@@ -31,6 +31,7 @@ const dataSets: Readonly<Record<string, (keyOf: (index: number) => string) => Co
 
 describeOn(allEngines, (engine) => {
   for (let seed = 1; seed <= seeds; seed++) {
+    if (!hasTurn(engine, seed)) continue;
     it.concurrent(`raises no false alarm under traffic (seed ${seed})`, async (test) => {
       const random = seededRandom(seed);
       const usable = commands.filter((each) => worksOn(engine, each));

@@ -8,7 +8,7 @@ import { applyLayout } from '../../src/operations/topology/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import type { NodeLine } from '../../src/protocol/text/nodes.ts';
 import { anyPort, during, linesAt, type Scene, startScene } from '../helpers/faults/plans-under-failover.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 
 // Each operation has several steps. The master that gives slots is killed during the first one, and a master that
 // receives slots later.
@@ -46,7 +46,8 @@ async function holdersIn({ live }: Scene): Promise<Map<number, number>> {
   );
 }
 
-describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
+// The operations share the step that moves slots, so the engines take turns. Valkey's replicas copy open slots.
+describeOn(byDefault('redis-server', 'valkey-9'), (engine) => {
   it('A drain continues with the replicas of its source and of a target', async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const request = (): Parameters<typeof drain>[0]['request'] => () => ({
@@ -63,7 +64,9 @@ describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
     expect([...holders.values()]).toEqual([8192, 8192]);
     expect(holders.has(takers[0].port)).toBe(true);
   });
+});
 
+describeOn(byDefault('bundled'), (engine) => {
   it('A rebalance continues with the replicas of its source and of a target', async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const request = {
@@ -81,7 +84,9 @@ describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
     expect(await scene.finish()).toEqual(nothingLost);
     expect([...(await holdersIn(scene)).values()].sort()).toEqual([3277, 6553, 6554]);
   });
+});
 
+describeOn(byDefault('redis-server', 'valkey-9'), (engine) => {
   it('A node is replaced although it dies before the new one has its data', async () => {
     const { scene, giver, seeds } = await prepare(engine, 1);
     const spare = scene.live.ports.find((port) => !seeds.seeds.some((seed) => seed.port === port)) ?? 0;
@@ -94,7 +99,9 @@ describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
     expect((await holdersIn(scene)).get(spare)).toBe(5461);
     expect((await linesAt(spare)).some(({ id }) => id === giver.id)).toBe(false);
   });
+});
 
+describeOn(byDefault('redis-8.8'), (engine) => {
   it('A topology file is applied with the replicas of a source and of a target', async () => {
     const { scene, giver, takers, seeds } = await prepare(engine);
     const layout: Layout = {

@@ -10,6 +10,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, startServer, type TestCluster, type TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { isRedis6, on, type TestEngine } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 export interface Ran {
   readonly events: readonly trib.TribEvent[];
@@ -96,6 +97,23 @@ function tagOf(slot: number): string {
   return tags.get(slot) as string;
 }
 
+/** The second master claims the other slots, which are empty: a reshard would take longer than most tests. */
+async function shrinkFirstMaster(cluster: TestCluster): Promise<void> {
+  const second = cluster.nodes[1] as TestNode;
+  const slots = Array.from({ length: keptSlots[0] ?? 0 }, (_, slot) => slot);
+  await second.send([
+    ['MULTI'],
+    ['CLUSTER', 'BUMPEPOCH'],
+    ['CLUSTER', 'DELSLOTS', ...slots],
+    ['CLUSTER', 'ADDSLOTS', ...slots],
+    ['EXEC'],
+  ]);
+  const isKnownTo = async (node: TestNode): Promise<boolean> =>
+    String(await node.call('CLUSTER', 'NODES')).includes(` 0-${slots.length - 1} `);
+  for (const node of cluster.nodes) await until(() => isKnownTo(node), `${node.address} to learn the slots`);
+  await cluster.ready();
+}
+
 export class Scene {
   readonly cluster: TestCluster;
   /** Has the keys at first. For a restore that is the target, until it is backed up and flushed. */
@@ -131,6 +149,7 @@ export class Scene {
       config: { appendonly: 'no', 'cluster-node-timeout': '1000' },
     });
     onFinished(() => cluster.stop());
+    await shrinkFirstMaster(cluster);
     // No node may be suspected on a busy machine. A new master would have waited this long before it serves.
     for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 20_000);
     const external = command === 'import' ? await startServer() : undefined;
@@ -139,15 +158,7 @@ export class Scene {
       await external?.stop();
       rmSync(scene.#dir, { recursive: true, force: true });
     });
-    const [first, second] = cluster.nodes as [TestNode, TestNode];
     if (hasThirdMaster) await scene.#addMaster(cluster.spares[0] as TestNode);
-    const request = {
-      sourceIds: [first.id],
-      targetId: second.id,
-      slots: keptSlots[0] ?? 0,
-      options: trib.defaultMoveOptions,
-    };
-    await succeed(trib.reshard({ seeds: scene.seeds, request: () => request }));
     await scene.add(
       Array.from({ length: keys }, (_, index) => [scene.keyOf(index), `${index}`.padEnd(1000, '.')]),
     );

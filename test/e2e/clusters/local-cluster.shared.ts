@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect } from 'vitest';
+import { startIdOf } from '../../../src/core/platform.ts';
 import { readState } from '../../../src/local/state.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { trib, tribScript } from '../../helpers/programs/run.ts';
@@ -44,6 +45,8 @@ export const interrupt = async (engine: string): Promise<void> => {
   expect(await exitCode).toBe(143);
   expect(readdirSync(parent)).toEqual([]);
 };
+
+export const isGone = (pid: number): boolean => startIdOf(pid) === undefined;
 
 export function useSetUp(): void {
   beforeEach(() => {

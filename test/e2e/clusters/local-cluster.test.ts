@@ -3,18 +3,15 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { startIdOf } from '../../../src/core/platform.ts';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib, tribScript } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import {
   dir,
   expectServing,
   interrupt,
+  isGone,
   parent,
   type UpData,
   upDetached,
@@ -22,8 +19,6 @@ import {
 } from './local-cluster.shared.ts';
 
 useSetUp();
-
-const isGone = (pid: number): boolean => startIdOf(pid) === undefined;
 
 describe('trib up --detach', () => {
   it('starts a cluster that serves on every node, appears in trib status and is gone after trib down', async () => {
@@ -68,74 +63,6 @@ describe('trib up --detach', () => {
     await trib(['down', '--dir', dir]);
     expect(readdirSync(dir)).toEqual(['notes.txt']);
   });
-});
-
-describe('trib up --keep', () => {
-  /** Writes through any node, or reads what was written. */
-  async function eachKey(port: number, command: (key: string) => string[]): Promise<string[]> {
-    const owners = await ownerPorts(port);
-    const replies: string[] = [];
-    for (let n = 0; n < 100; n++) {
-      const connection = await RawConnection.open(owners[keySlot(`key:${n}`)] ?? 0);
-      replies.push(await connection.text(...command(`key:${n}`)));
-      connection.close();
-    }
-    return replies;
-  }
-
-  it('keeps the data over trib down and kill -9; trib up restarts the nodes, and trib down --purge deletes all', async () => {
-    const { processes } = await upDetached('--keep', '--node-timeout', '1500');
-    const [first = { pid: 0, port: 0 }] = processes;
-    await eachKey(first.port, (key) => ['SET', key, `value of ${key}`]);
-    const expectKept = async (): Promise<void> => {
-      const values = await eachKey(first.port, (key) => ['GET', key]);
-      expect(values).toEqual(values.map((_, n) => `value of key:${n}`));
-    };
-
-    const down = await trib(['down', '--dir', dir]);
-    expect(down.stdout).toBe(`Stopped 6 nodes; the data is kept. To restart them: trib up --dir ${dir}\n`);
-    expect(processes.every(({ pid }) => isGone(pid))).toBe(true);
-    const again = await trib(['up', '--dir', dir, '--detach']);
-    expect([again.code, again.stderr]).toEqual([0, '']);
-    expect(again.stdout).toContain(`>>> Restarting the 6 nodes (bundled) in ${dir}`);
-    await expectKept();
-
-    const { processes: now } = JSON.parse((await trib(['status', '--dir', dir, '--json'])).stdout) as UpData;
-    expect(now.map(({ port }) => port)).toEqual(processes.map(({ port }) => port));
-    const victim = now[0]?.pid ?? 0;
-    process.kill(victim, 'SIGKILL');
-    await until(() => isGone(victim), 'the end of the node');
-    expect((await upAgain()).filter(({ pid }) => now.some((one) => one.pid === pid))).toHaveLength(5);
-    for (const { port } of processes) await expectServing(port);
-    await expectKept();
-
-    const purged = await trib(['down', '--dir', dir, '--purge']);
-    expect(purged.stdout).toContain('Stopped 6 nodes; the cluster in');
-    expect(readdirSync(parent)).toEqual([]);
-  }, 60_000);
-
-  it('A node that cannot be restarted loses no data', async () => {
-    const { processes } = await upDetached('--keep', '--replicas', '0');
-    const [first = { pid: 0, port: 0 }] = processes;
-    await eachKey(first.port, (key) => ['SET', key, `value of ${key}`]);
-    await trib(['down', '--dir', dir]);
-    const server = createServer((socket) => socket.destroy()).listen(first.port, '127.0.0.1');
-    try {
-      const refused = await trib(['up', '--dir', dir, '--detach']);
-      expect(refused.code).toBe(1);
-      expect(refused.stderr).toContain(`The node on port ${first.port} ended at its start`);
-    } finally {
-      await new Promise((resolve) => server.close(resolve));
-    }
-    await upAgain();
-    expect(await eachKey(first.port, (key) => ['GET', key])).toContain('value of key:99');
-  }, 60_000);
-
-  async function upAgain(): Promise<UpData['processes']> {
-    const ran = await trib(['up', '--dir', dir, '--detach', '--json']);
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    return (JSON.parse(ran.stdout) as UpData).processes;
-  }
 });
 
 describe('trib up in the foreground', () => {

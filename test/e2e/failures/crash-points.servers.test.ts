@@ -73,9 +73,15 @@ const servers = {
 } as const;
 type Server = keyof typeof servers;
 
+/** In the sample, a server with several operations recovers from them in turns. */
+function recoveriesOf(engine: Server, turn: number): Recovery[] {
+  if (everyPoint || servers[engine].operations.length === 1) return ['resume', 'fix'];
+  return [turn % 2 === 0 ? 'resume' : 'fix'];
+}
+
 describeOn(Object.keys(servers) as Server[], (engine) => {
-  for (const name of servers[engine].operations) {
-    it.each<Recovery>(['resume', 'fix'])(
+  for (const [turn, name] of servers[engine].operations.entries()) {
+    it.each(recoveriesOf(engine, turn))(
       `trib killed after any command loses no key in a ${name} under traffic, and trib %s leaves a healthy cluster`,
       async (recovery) => {
         const { points, died } = await crashAtEveryPoint(engine, operations[name], recovery);

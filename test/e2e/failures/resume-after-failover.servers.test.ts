@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { anyPort, linesAt, type Scene, startScene } from '../../helpers/faults/plans-under-failover.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let scene: Scene | undefined;
@@ -10,7 +10,8 @@ afterEach(async () => {
   scene = undefined;
 });
 
-describeOn(['redis-server', 'redis-8.8', 'valkey-9', 'bundled'], (engine) => {
+// With MIGRATE only Valkey differs: its replicas copy open slots.
+describeOn(byDefault('redis-server', 'valkey-9'), (engine) => {
   it('trib resume continues with the replica of a master that failed after trib was killed', async () => {
     scene = await startScene(engine);
     const { live, masters, kill, finish } = scene;

@@ -7,7 +7,7 @@ import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { loadDataset, makeDataset, ownerPorts } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import { allEngines, describeOn, type TestEngine, withFieldExpiry } from '../../helpers/servers/engines.ts';
+import { byDefault, describeOn, type TestEngine, withFieldExpiry } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
 // All operations in the life of a cluster, with keys of all types and clients under way. `npm run test:long -- keys`
@@ -91,7 +91,8 @@ async function operate(
 
 const timeoutMs = 300_000;
 
-describeOn(allEngines, (engine: TestEngine) => {
+// Valkey has the test below.
+describeOn(byDefault('redis-server', 'redis-8.8'), (engine: TestEngine) => {
   it('A cluster is created, resharded, extended, balanced, drained, upgraded and failed over without losing a key', {
     timeout: timeoutMs,
   }, async () => {

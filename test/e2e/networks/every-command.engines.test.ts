@@ -9,7 +9,7 @@ import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn } from '../../helpers/servers/engines.ts';
+import { allEngines, allServers, describeOn, hasTurn } from '../../helpers/servers/engines.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 import { commands, members, spares, withOtherKeys } from './commands.ts';
 
@@ -96,7 +96,7 @@ describeOn(allEngines, (engine) => {
       .map(([name, prepare]) => ({ name, place, open, prepare })),
   );
 
-  it.each(rows)(
+  it.each(rows.filter((_, turn) => hasTurn(engine, turn, allServers)))(
     '$name with $place',
     async ({ name, open, prepare }) => {
       const directives = [['repl-diskless-sync-delay', '0']] as const;

@@ -8,18 +8,21 @@ import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { byDefault, describeOn, type Redis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const at = (port: number | undefined): string => `127.0.0.1:${port}`;
 
-describeOnRedis7('addresses', (redis7) => {
-  let live: LiveCluster;
-  let network: Network;
-  let seed: string;
-  const others: { stop(): Promise<void> }[] = [];
+let redis7: Redis7;
+let live: LiveCluster;
+let network: Network;
+let seed: string;
+const others: { stop(): Promise<void> }[] = [];
+
+function useSetUp(engine: Redis7['engine']): void {
   beforeEach(async () => {
+    redis7 = engine === 'bundled' ? { engine, version: 'redis-7.0' } : { engine };
     live = await startCluster(3, redis7);
     network = new Network();
     seed = at(live.ports[0]);
@@ -28,40 +31,31 @@ describeOnRedis7('addresses', (redis7) => {
     network.close();
     for (const each of [live, ...others.splice(0)]) await each.stop();
   });
+}
 
-  const server = async (prefix: string, keys: number, ...directives: string[]): Promise<Standalone> => {
-    const started = await startStandalone(redis7.engine, ['--repl-diskless-sync-delay', '0', ...directives]);
-    others.push(started);
-    for (let index = 0; index < keys; index++) await started.client.call('SET', `${prefix}${index}`, 'v');
-    return started;
-  };
-  const replicaOf = async (master: Standalone, ...directives: string[]): Promise<Standalone> => {
-    const replica = await server('', 0, '--replicaof', '127.0.0.1', String(master.port), ...directives);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the replica');
-    return replica;
-  };
-  const forwarded = async (): Promise<string> =>
-    (await Promise.all(live.ports.map((port) => network.relay(() => port))))
-      .map(({ port }) => at(port))
-      .join();
-  const sync = (from: string, ...flags: string[]): string[] => [
-    ...['sync', seed, '--from', from, '--state-dir', join(live.dir, 'state'), '--yes', ...flags],
-  ];
+const server = async (prefix: string, keys: number, ...directives: string[]): Promise<Standalone> => {
+  const started = await startStandalone(redis7.engine, ['--repl-diskless-sync-delay', '0', ...directives]);
+  others.push(started);
+  for (let index = 0; index < keys; index++) await started.client.call('SET', `${prefix}${index}`, 'v');
+  return started;
+};
+const replicaOf = async (master: Standalone, ...directives: string[]): Promise<Standalone> => {
+  const replica = await server('', 0, '--replicaof', '127.0.0.1', String(master.port), ...directives);
+  await until(async () => (await replica.info('master_link_status')) === 'up', 'the replica');
+  return replica;
+};
+const forwarded = async (): Promise<string> =>
+  (await Promise.all(live.ports.map((port) => network.relay(() => port)))).map(({ port }) => at(port)).join();
+const sync = (from: string, ...flags: string[]): string[] => [
+  ...['sync', seed, '--from', from, '--state-dir', join(live.dir, 'state'), '--yes', ...flags],
+];
 
-  it('A plan that was begun behind forwarded ports is resumed behind others', async () => {
-    const dataset = makeDataset(2000, 38, Date.now());
-    await loadDataset(live.ports[0] ?? 0, dataset);
-    const move = ['--from', live.idOf(1), '--to', live.idOf(0), '--slots', '2000', '--rate', '300', '--yes'];
-    const moved = async (): Promise<boolean> => (await slotCountsOf(live))[0] !== 5461;
-    expect((await signalled(['reshard', await forwarded(), ...move], 'SIGKILL', moved)).code).toBeNull();
-    network.close();
-    network = new Network();
-    network.hide(live.ports);
-    const resumed = await network.trib(['resume', await forwarded(), '--yes']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-    expect(await slotCountsOf(live)).toEqual([7461, 3462, 5461]);
-    await expectNothingLost(live.ports[0] ?? 0, dataset);
-  });
+/** trib draws the same conclusions on both engines, so each takes a part of the tests. */
+const redis7ByDefault = (sample: Redis7['engine']): Redis7['engine'][] =>
+  (['bundled', 'redis-server'] as const).filter((engine) => byDefault(sample).includes(engine));
+
+describeOn(redis7ByDefault('bundled'), (engine) => {
+  useSetUp(engine);
 
   it('Plans, advice and topology files keep the whole list of forwarded ports', async () => {
     const ports = await forwarded();
@@ -159,6 +153,25 @@ describeOnRedis7('addresses', (redis7) => {
       const unknown = await trib(['check', 'nowhere.test:7000', '--proxy', `socks5://${proxy}`]);
       expect(unknown.stderr).toContain(`nowhere.test:7000 through the proxy ${proxy}: host unreachable.`);
     });
+  });
+});
+
+describeOn(redis7ByDefault('redis-server'), (engine) => {
+  useSetUp(engine);
+
+  it('A plan that was begun behind forwarded ports is resumed behind others', async () => {
+    const dataset = makeDataset(2000, 38, Date.now());
+    await loadDataset(live.ports[0] ?? 0, dataset);
+    const move = ['--from', live.idOf(1), '--to', live.idOf(0), '--slots', '2000', '--rate', '300', '--yes'];
+    const moved = async (): Promise<boolean> => (await slotCountsOf(live))[0] !== 5461;
+    expect((await signalled(['reshard', await forwarded(), ...move], 'SIGKILL', moved)).code).toBeNull();
+    network.close();
+    network = new Network();
+    network.hide(live.ports);
+    const resumed = await network.trib(['resume', await forwarded(), '--yes']);
+    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    expect(await slotCountsOf(live)).toEqual([7461, 3462, 5461]);
+    await expectNothingLost(live.ports[0] ?? 0, dataset);
   });
 
   describe('a sync', () => {

@@ -3,12 +3,15 @@ import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn, needs, type TestEngine, titleOf } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
 // Follows docs/upgrades.md: replicas are replaced first, since an older replica cannot replicate a newer master.
 const seed = 20_261_219;
 const keyCount = 5000;
+/** Two masters with a replica each: a failover then needs the votes of both, the old and the new one. */
+const nodeCount = 4;
 
 interface Member {
   readonly address: string;
@@ -43,7 +46,8 @@ const ways: readonly (readonly TestEngine[])[] = [
   ['redis-server', 'valkey-8', 'valkey-9'],
   ['redis-server', 'redis-8'],
   ['redis-6.2', 'redis-7.2', 'redis-7.4', 'redis-8.8'],
-  ['redis-server', 'bundled', 'redis-8', 'bundled'],
+  // grown-up.servers.test.ts goes from Redis 7.0 to bundled nodes.
+  ['bundled', 'redis-8', 'bundled'],
   ['valkey-8', 'bundled', 'valkey-9', 'bundled'],
 ];
 
@@ -54,20 +58,23 @@ for (const [from, ...steps] of ways) {
       `A cluster is upgraded to ${steps.map(titleOf).join(', then ')} while clients write`,
       needs(...steps),
       async () => {
-        const running: Servers[] = [];
+        const running: Pick<Servers, 'stop'>[] = [];
         try {
-          const old = await startServers(Array(6).fill(from));
+          const old = await startCluster(nodeCount, {
+            engine: from,
+            replicas: 1,
+            processes: true,
+            nodeTimeoutMs: 5000,
+          });
           running.push(old);
-          const made = await trib(['create', ...old.addresses, '--replicas', '1', '--yes', '--wait']);
-          expect([made.code, made.stderr]).toEqual([0, '']);
           const port = old.nodes[0]?.port ?? 0;
           const dataset = makeDataset(keyCount, seed, Date.now());
           await loadDataset(port, dataset);
-          const traffic = startTraffic(port);
+          const traffic = startTraffic(port, 3);
           await until(() => traffic.writes > 200, 'traffic');
           let member = old.addresses[0] ?? '';
           for (const server of steps) {
-            const fresh = await startServers(Array(6).fill(server));
+            const fresh = await startServers(Array(nodeCount).fill(server));
             running.push(fresh);
             member = await upgrade(member, fresh.addresses);
             expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(

@@ -27,6 +27,19 @@ export function serversAnd(...different: readonly RealServer[]): readonly RealSe
 export const allServers = serversAnd();
 export const allEngines: readonly TestEngine[] = ['bundled', ...allServers];
 
+/** False with TRIB_ENGINES, and in the searches of `npm run test:long`. */
+const takesSamples = selectedEngines === undefined && process.env['TRIB_LONG'] === undefined;
+
+/** The engines for a test that holds on any, but takes no other path there than on those of `sample`. */
+export function byDefault(...sample: readonly TestEngine[]): readonly TestEngine[] {
+  return takesSamples ? sample : allEngines;
+}
+
+/** Lets `engines` take turns at the numbered cases of a table. False if the case is left to another of them. */
+export function hasTurn(engine: TestEngine, turn: number, engines = allEngines): boolean {
+  return !takesSamples || !engines.includes(engine) || engine === engines[turn % engines.length];
+}
+
 /** Returns the path of a server's program, or its name on the PATH. */
 export function programOf(server: RealServer): string {
   if (server === 'redis-server') return server;
