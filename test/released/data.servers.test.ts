@@ -1,7 +1,10 @@
-import { cpSync, readdirSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { startAlone } from '../helpers/servers/clusters.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
 import {
   clusterData,
   clusterIn,
@@ -16,9 +19,49 @@ import {
   useSetUp,
 } from './data.shared.ts';
 
+/** Ports in the plans for an empty node and a standalone server outside the cluster. */
+const [newNode, outside] = [15_406, 15_410];
+
 useSetUp();
 
 describe('files from version 0.1.0', () => {
+  it('up starts a kept cluster with its data and functions; its plans and topology files still apply', async () => {
+    const cluster = clusterIn(copyOf('keep-cluster'));
+    await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
+    try {
+      expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
+      const connection = await RawConnection.open(ports[0] ?? 0);
+      expect(await connection.text('FCALL', 'f', 0, 'hello')).toBe('hello');
+      connection.close();
+      const plans = copyOf('plans');
+      const beside = await startAlone(1, { engine: 'bundled' });
+      const single = await startStandalone('bundled');
+      try {
+        for (const plan of readdirSync(plans)) {
+          const file = join(plans, plan);
+          const text = readFileSync(file, 'utf8');
+          const idOfNewNode = new RegExp(`"id": "(\\w+)",\\s*"address": \\{[^}]*"port": ${newNode}\\b`).exec(
+            text,
+          )?.[1];
+          const fitting = text
+            .replaceAll(idOfNewNode ?? '(none)', beside.idOf(0))
+            .replaceAll(String(newNode), String(beside.ports[0]))
+            .replaceAll(String(outside), String(single.port));
+          writeFileSync(file, fitting);
+          await expectDone(['apply', file, '--dry-run']);
+        }
+      } finally {
+        await beside.stop();
+        await single.stop();
+      }
+      const files = copyOf('topology');
+      await expectDone(['diff', join(files, 'topology.yaml')]);
+      expect((await trib(['diff', join(files, 'topology-weights.yaml')])).code).toBe(1);
+    } finally {
+      await expectDone(['down', '--dir', cluster]);
+    }
+  });
+
   it('resume finishes a reshard that was killed', async () => {
     const copy = copyOf('interrupted');
     const cluster = clusterIn(join(copy, 'cluster'));

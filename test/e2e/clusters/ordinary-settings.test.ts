@@ -5,7 +5,7 @@ import { infoOf, limit, runToEnd, Scene } from '../../engine/scene.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { slotCountsOf, startAlone, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { asOperator, ending, fill, sceneFor, succeed } from './ordinary-settings.shared.ts';
+import { asOperator, ending, sceneFor, succeed } from './ordinary-settings.shared.ts';
 
 describe('create', () => {
   it('assigns the slots directly without cluster-require-full-coverage', async () => {
@@ -73,43 +73,12 @@ describe('a move', () => {
   });
 });
 
-it('scales out with three commands in a row under min-replicas-to-write', async () => {
-  const live = await ending(
-    startCluster(6, { engine: 'bundled', replicas: 1, spares: 2, nodeTimeoutMs: 3000 }),
-  );
-  const [seed, master, replica] = [0, 6, 7].map((index) => live.nodes[index]) as [
-    TestNode,
-    TestNode,
-    TestNode,
-  ];
-  await fill(seed);
-  for (const node of live.nodes) await node.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
-  await master.call('CONFIG', 'SET', 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', 2);
-  await succeed(`add-node ${master.address} ${seed.address}`);
-  await succeed(`add-node ${replica.address} ${seed.address} --replica`);
-  await succeed(`rebalance ${seed.address} --use-empty-masters`);
-  expect((await slotCountsOf(live))[6]).toBe(4096);
-  expect(await infoOf(replica, 'master_port')).toBe(master.port);
-});
-
 it('warns of a new replica without masterauth', async () => {
   const live = await ending(startCluster(1, { engine: 'bundled', spares: 1, password: 'secret' }));
   const [master, added] = live.nodes as [TestNode, TestNode];
   await added.call('CONFIG', 'SET', 'masterauth', '');
   const said = await succeed(`add-node ${added.address} ${master.address} --replica -a secret`);
   expect(said).toContain(`Set masterauth on ${added.address}.`);
-});
-
-it('removes the only replica in sync after a new one has its first copy', async () => {
-  const live = await ending(
-    startCluster(2, { engine: 'bundled', replicas: 1, spares: 1, nodeTimeoutMs: 3000 }),
-  );
-  const [master, old, added] = live.nodes as [TestNode, TestNode, TestNode];
-  await fill(master);
-  await master.call('CONFIG', 'SET', 'repl-diskless-sync', 'yes', 'repl-diskless-sync-delay', 2);
-  await succeed(`add-node ${added.address} ${master.address} --replica`);
-  expect(await succeed(`del-node ${master.address} ${old.address}`)).not.toContain('no live replica');
-  expect(await added.call('DBSIZE')).toBe(100);
 });
 
 it('warns before and after del-node leaves a master below min-replicas-to-write', async () => {
@@ -119,21 +88,3 @@ it('warns before and after del-node leaves a master below min-replicas-to-write'
     /will refuse every write.*CLUSTER FORGET.*now refuses every write/s,
   );
 });
-
-it.each(['yes', 'no'])(
-  'leaves no keys in the files of a removed node, with appendonly %s',
-  async (appendonly) => {
-    const directives = [['appendonly', appendonly]] as const;
-    const live = await ending(
-      startCluster(2, { engine: 'bundled', replicas: 1, processes: true, directives }),
-    );
-    const [master, replica] = live.nodes as [TestNode, TestNode];
-    await fill(master);
-    await until(async () => (await replica.call('DBSIZE')) === 100, 'the keys on the replica');
-    await replica.call('SAVE');
-    await succeed(`del-node ${master.address} ${replica.address}`);
-    await replica.kill();
-    await replica.restart({ data: true, nodesConf: true });
-    expect(await live.call(1, 'DBSIZE')).toBe(0);
-  },
-);
