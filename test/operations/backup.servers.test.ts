@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, run, trib } from '../helpers/programs/run.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { dir, first, live, parts, useServers, useSetUp } from './backup.shared.ts';
 
@@ -45,7 +45,7 @@ describeOnRedis7('trib backup', (redis7) => {
     },
   );
 
-  it('keeps nothing if slots change owners meanwhile', async () => {
+  it('keeps nothing if slots change owners meanwhile', realOnly(redis7.engine), async () => {
     const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
     const delayed = (microseconds: number): Promise<unknown> =>
       Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));

@@ -7,7 +7,7 @@ import { systemRandom } from '../../src/core/random.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { startServers } from '../helpers/servers/servers.ts';
 
 let live: LiveCluster | undefined;
@@ -127,24 +127,28 @@ describeOnRedis7('trib create', (redis7) => {
     ]);
   });
 
-  it('names nodes that cannot connect to a bus port, and the command to continue', async () => {
-    const cluster = await alone(3, [['cluster-announce-bus-port', '1']]);
-    const failed = await trib(['create', ...cluster.addresses, '--yes', '--join-timeout', '1500']);
-    expect(failed.code).toBe(6);
-    const said = cluster.normalise(failed.stderr);
-    expect(said).toContain(
-      '127.0.0.1:7001 gets no reply to its handshake from the bus port 1 of 127.0.0.1:7002',
-    );
-    expect(said).toContain('To continue once the cause is removed:\n  trib resume 127.0.0.1:7001 --yes');
-    const first = cluster.addresses[0] ?? '';
-    const forgotten = await trib(['resume', first, '--forget']);
-    expect([forgotten.code, forgotten.stdout]).toEqual([
-      0,
-      expect.stringContaining('Deleted plans: create.'),
-    ]);
-    const done = await trib(['resume', first, '--yes']);
-    expect([done.code, done.stderr]).toEqual([2, expect.stringContaining('There is nothing to resume.')]);
-  });
+  it(
+    'names nodes that cannot connect to a bus port, and the command to continue',
+    realOnly(redis7.engine),
+    async () => {
+      const cluster = await alone(3, [['cluster-announce-bus-port', '1']]);
+      const failed = await trib(['create', ...cluster.addresses, '--yes', '--join-timeout', '1500']);
+      expect(failed.code).toBe(6);
+      const said = cluster.normalise(failed.stderr);
+      expect(said).toContain(
+        '127.0.0.1:7001 gets no reply to its handshake from the bus port 1 of 127.0.0.1:7002',
+      );
+      expect(said).toContain('To continue once the cause is removed:\n  trib resume 127.0.0.1:7001 --yes');
+      const first = cluster.addresses[0] ?? '';
+      const forgotten = await trib(['resume', first, '--forget']);
+      expect([forgotten.code, forgotten.stdout]).toEqual([
+        0,
+        expect.stringContaining('Deleted plans: create.'),
+      ]);
+      const done = await trib(['resume', first, '--yes']);
+      expect([done.code, done.stderr]).toEqual([2, expect.stringContaining('There is nothing to resume.')]);
+    },
+  );
 
   it('uses the given addresses and warns if the announced ones are unreachable', async () => {
     const cluster = await alone(3);

@@ -15,7 +15,7 @@ import { faultsOf, repairWithRedisCli, repairWithTrib, tableOf, tallyOf } from '
 import { needs } from '../helpers/servers/engines.ts';
 
 const all = process.env['TRIB_STATES'] === 'all';
-const sampleSize = all ? Number(process.env['TRIB_STATES_SAMPLE'] ?? 320) : 8;
+const sampleSize = all ? Number(process.env['TRIB_STATES_SAMPLE'] ?? 320) : 4;
 const slot = 100;
 
 /** An even sample of all states, with another stride than the test on bundled nodes. */

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { fixWithoutMaster, get, on, tags } from './fix.shared.ts';
 
 let live: LiveCluster | undefined;
@@ -41,88 +41,96 @@ async function breakSlots(cluster: LiveCluster): Promise<void> {
 }
 
 describeOnRedis7('trib fix', (redis7) => {
-  it('repairs slots and lists conflicting keys; --replace keeps the served value', async () => {
-    live = await startCluster(3, redis7);
-    const seed = live.addresses[0] ?? '';
-    await breakSlots(live);
+  it(
+    'repairs slots and lists conflicting keys; --replace keeps the served value',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(3, redis7);
+      const seed = live.addresses[0] ?? '';
+      await breakSlots(live);
 
-    const checked = await trib(['check', seed, '--search-multiple-owners']);
-    expect(checked.code).toBe(1);
-    expect(live.normalise(checked.stdout)).toContain(
-      `[WARNING] Slot ${halfMoved}: 127.0.0.1:7001 owns it, migrating to 127.0.0.1:7002, 1 key; 127.0.0.1:7002 importing from 127.0.0.1:7001, 1 key.`,
-    );
-    expect(checked.stdout).toContain(`[WARNING] Slot ${halfMoved} has 2 owners:`);
+      const checked = await trib(['check', seed, '--search-multiple-owners']);
+      expect(checked.code).toBe(1);
+      expect(live.normalise(checked.stdout)).toContain(
+        `[WARNING] Slot ${halfMoved}: 127.0.0.1:7001 owns it, migrating to 127.0.0.1:7002, 1 key; 127.0.0.1:7002 importing from 127.0.0.1:7001, 1 key.`,
+      );
+      expect(checked.stdout).toContain(`[WARNING] Slot ${halfMoved} has 2 owners:`);
 
-    const dry = await trib(['fix', seed, '--dry-run']);
-    expect([dry.code, dry.stdout.includes('Nothing was changed: this was a dry run.')]).toEqual([0, true]);
-    const again = await trib(['check', seed, '--search-multiple-owners']);
-    expect(again.stdout).toBe(checked.stdout);
+      const dry = await trib(['fix', seed, '--dry-run']);
+      expect([dry.code, dry.stdout.includes('Nothing was changed: this was a dry run.')]).toEqual([0, true]);
+      const again = await trib(['check', seed, '--search-multiple-owners']);
+      expect(again.stdout).toBe(checked.stdout);
 
-    const fixed = await trib(['fix', seed, '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([1, '']);
-    for (const line of [
-      `>>> Fixing open slot ${halfMoved}`,
-      `>>> Fixing open slot ${differing}`,
-      '>>> Fixing slots coverage...',
-      `>>> Covering slot ${uncovered} with 127.0.0.1:7001`,
-      `[ERR] Slot ${differing} was not repaired: 1 key(s) have different values on 127.0.0.1:7001 and 127.0.0.1:7002.`,
-      `    - {${tags[differing]}}a`,
-      '[OK] All nodes agree about slots configuration.',
-      '[OK] All 16384 slots covered.',
-    ]) {
-      expect(live.normalise(fixed.stdout).split('\n')).toContain(line);
-    }
-    expect(await get(live, `{${tags[halfMoved]}}a`)).toBe('stays');
-    expect(await get(live, `{${tags[halfMoved]}}b`)).toBe('goes');
-    expect(await get(live, `{${tags[differing]}}a`)).toBe('served');
+      const fixed = await trib(['fix', seed, '--yes']);
+      expect([fixed.code, fixed.stderr]).toEqual([1, '']);
+      for (const line of [
+        `>>> Fixing open slot ${halfMoved}`,
+        `>>> Fixing open slot ${differing}`,
+        '>>> Fixing slots coverage...',
+        `>>> Covering slot ${uncovered} with 127.0.0.1:7001`,
+        `[ERR] Slot ${differing} was not repaired: 1 key(s) have different values on 127.0.0.1:7001 and 127.0.0.1:7002.`,
+        `    - {${tags[differing]}}a`,
+        '[OK] All nodes agree about slots configuration.',
+        '[OK] All 16384 slots covered.',
+      ]) {
+        expect(live.normalise(fixed.stdout).split('\n')).toContain(line);
+      }
+      expect(await get(live, `{${tags[halfMoved]}}a`)).toBe('stays');
+      expect(await get(live, `{${tags[halfMoved]}}b`)).toBe('goes');
+      expect(await get(live, `{${tags[differing]}}a`)).toBe('served');
 
-    const asData = await trib(['fix', seed, '--yes', '--json']);
-    expect([asData.code, JSON.parse(asData.stdout)]).toMatchObject([
-      1,
-      { ok: false, operation: 'fix', differing: [{ slot: differing, keys: [`{${tags[differing]}}a`] }] },
-    ]);
+      const asData = await trib(['fix', seed, '--yes', '--json']);
+      expect([asData.code, JSON.parse(asData.stdout)]).toMatchObject([
+        1,
+        { ok: false, operation: 'fix', differing: [{ slot: differing, keys: [`{${tags[differing]}}a`] }] },
+      ]);
 
-    const replaced = await trib(['fix', seed, '--yes', '--replace', '--search-multiple-owners']);
-    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
-    expect(replaced.stdout).toContain('[OK] No multiple owners found.');
-    expect(await get(live, `{${tags[differing]}}a`)).toBe('served');
-    expect((await trib(['check', seed])).code).toBe(0);
+      const replaced = await trib(['fix', seed, '--yes', '--replace', '--search-multiple-owners']);
+      expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+      expect(replaced.stdout).toContain('[OK] No multiple owners found.');
+      expect(await get(live, `{${tags[differing]}}a`)).toBe('served');
+      expect((await trib(['check', seed])).code).toBe(0);
 
-    const idle = await trib(['fix', seed]);
-    expect([idle.code, idle.stdout.includes('Plan:')]).toEqual([0, false]);
-  });
-  it('--big-keys skip leaves a misplaced big key; by default it moves to its owner', async () => {
-    live = await startCluster(3, redis7);
-    const seed = live.addresses[0] ?? '';
-    const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
-      string,
-      string,
-    ];
-    // Misplaced on the second master after an abandoned move.
-    await on(
-      live,
-      1,
-      ['CLUSTER', 'SETSLOT', differing, 'IMPORTING', live.idOf(0)],
-      ['ASKING'],
-      ['SET', large, 'x'.repeat(100_000)],
-      ['ASKING'],
-      ['SET', small, 'x'],
-      ['CLUSTER', 'SETSLOT', differing, 'STABLE'],
-    );
-    const words = ['fix', seed, '--yes', '--search-multiple-owners'];
-    const skipped = await trib([...words, '--big-keys', 'skip', '--max-pause', '1']);
-    expect([skipped.code, skipped.stderr]).toEqual([
-      5,
-      expect.stringContaining(
-        `*** Skipped key(s) too large for the allowed pause:\n    - ${large} (slot ${differing})\n`,
-      ),
-    ]);
-    expect(skipped.stderr).toContain('They were not moved, so clients cannot find them.');
-    expect([await get(live, small), await get(live, large)]).toEqual(['x', '']);
-    const fixed = await trib(words);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
-    expect(await get(live, large)).toHaveLength(100_000);
-  });
+      const idle = await trib(['fix', seed]);
+      expect([idle.code, idle.stdout.includes('Plan:')]).toEqual([0, false]);
+    },
+  );
+  it(
+    '--big-keys skip leaves a misplaced big key; by default it moves to its owner',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(3, redis7);
+      const seed = live.addresses[0] ?? '';
+      const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
+        string,
+        string,
+      ];
+      // Misplaced on the second master after an abandoned move.
+      await on(
+        live,
+        1,
+        ['CLUSTER', 'SETSLOT', differing, 'IMPORTING', live.idOf(0)],
+        ['ASKING'],
+        ['SET', large, 'x'.repeat(100_000)],
+        ['ASKING'],
+        ['SET', small, 'x'],
+        ['CLUSTER', 'SETSLOT', differing, 'STABLE'],
+      );
+      const words = ['fix', seed, '--yes', '--search-multiple-owners'];
+      const skipped = await trib([...words, '--big-keys', 'skip', '--max-pause', '1']);
+      expect([skipped.code, skipped.stderr]).toEqual([
+        5,
+        expect.stringContaining(
+          `*** Skipped key(s) too large for the allowed pause:\n    - ${large} (slot ${differing})\n`,
+        ),
+      ]);
+      expect(skipped.stderr).toContain('They were not moved, so clients cannot find them.');
+      expect([await get(live, small), await get(live, large)]).toEqual(['x', '']);
+      const fixed = await trib(words);
+      expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+      expect(await get(live, large)).toHaveLength(100_000);
+    },
+  );
 
   it('refuses while a master is down, except with --fix-with-unreachable-masters', async () => {
     live = await startCluster(3, redis7);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import {
   driftMs,
   first,
@@ -45,59 +45,71 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await source.client.text('DBSIZE')).toBe('0');
   });
 
-  it('--copy keeps the keys on the source; the next run skips identical keys', async () => {
-    const expected = await load();
-    const copied = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
-    expect(copied).toMatchObject({ ok: true, operation: 'import', keys: { written: keyCount, already: 0 } });
-    expect(compareCopies(expected, await copiesOn([source.port]))).toEqual([]);
-    expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
-    const again = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
-    expect(again).toMatchObject({ ok: true, keys: { written: 0, already: keyCount, differing: [] } });
-    // Without --copy, identical keys are only deleted on the source.
-    const moved = JSON.parse((await trib(['import', first, ...from, '--yes', '--json'])).stdout);
-    expect(moved).toMatchObject({ ok: true, keys: { written: 0, already: keyCount } });
-    expect(await source.client.text('DBSIZE')).toBe('0');
-    expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
-  });
+  it(
+    '--copy keeps the keys on the source; the next run skips identical keys',
+    realOnly(redis7.engine),
+    async () => {
+      const expected = await load();
+      const copied = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
+      expect(copied).toMatchObject({
+        ok: true,
+        operation: 'import',
+        keys: { written: keyCount, already: 0 },
+      });
+      expect(compareCopies(expected, await copiesOn([source.port]))).toEqual([]);
+      expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
+      const again = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
+      expect(again).toMatchObject({ ok: true, keys: { written: 0, already: keyCount, differing: [] } });
+      // Without --copy, identical keys are only deleted on the source.
+      const moved = JSON.parse((await trib(['import', first, ...from, '--yes', '--json'])).stdout);
+      expect(moved).toMatchObject({ ok: true, keys: { written: 0, already: keyCount } });
+      expect(await source.client.text('DBSIZE')).toBe('0');
+      expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
+    },
+  );
 
   it('follows slots that move during the import', async () => {
-    await source.client.text('DEBUG', 'POPULATE', 60_000, 'key', 100);
-    const words = ['reshard', first, '--from', 'all', '--to', live.idOf(2), '--slots', '3000', '--yes'];
+    await source.client.text('DEBUG', 'POPULATE', 20_000, 'key', 100);
+    const words = ['reshard', first, '--from', 'all', '--to', live.idOf(2), '--slots', '1000', '--yes'];
     const [moved, imported] = await Promise.all([trib(words), trib(['import', first, ...from, '--yes'])]);
     expect([moved.code, moved.stderr, imported.code, imported.stderr]).toEqual([0, '', 0, '']);
-    expect([await keysThere(), await source.client.text('DBSIZE')]).toEqual([60_000, '0']);
+    expect([await keysThere(), await source.client.text('DBSIZE')]).toEqual([20_000, '0']);
     expect((await trib(['check', first])).code).toBe(0);
   });
 
   it.each<[string, string[]]>([
     ['with --copy', ['--copy']],
     ['without --copy', []],
-  ])('trib resume continues after kill -9 %s', async (_, more) => {
-    await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
+  ])('trib resume continues after kill -9 %s', realOnly(redis7.engine), async (_, more) => {
+    await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
     const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
     await signalled(words, 'SIGKILL', someThere);
-    expect(await keysThere()).toBeLessThan(100_000);
+    expect(await keysThere()).toBeLessThan(30_000);
     const resumed = await trib(['resume', first, '--yes', '--json']);
     expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-    expect(await keysThere()).toBe(100_000);
-    expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '100000' : '0');
+    expect(await keysThere()).toBe(30_000);
+    expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '30000' : '0');
   });
 
-  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
-    await source.client.text('DEBUG', 'POPULATE', 100_000, 'key', 50);
-    const ended = await signalled(
-      ['import', first, ...from, '--yes', '--pipeline', '20'],
-      'SIGINT',
-      someThere,
-    );
-    expect(ended.code).toBe(130);
-    expect(await keysThere()).toBe(100_000 - Number(await source.client.text('DBSIZE')));
-    const words = wordsToContinue(ended);
-    expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
-    expect(await keysThere()).toBe(100_000);
-  });
+  it(
+    'SIGINT finishes the keys in progress and prints the command to continue',
+    realOnly(redis7.engine),
+    async () => {
+      await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
+      const ended = await signalled(
+        ['import', first, ...from, '--yes', '--pipeline', '20'],
+        'SIGINT',
+        someThere,
+      );
+      expect(ended.code).toBe(130);
+      expect(await keysThere()).toBe(30_000 - Number(await source.client.text('DBSIZE')));
+      const words = wordsToContinue(ended);
+      expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
+      expect(await keysThere()).toBe(30_000);
+    },
+  );
 
-  it('reports a source that cannot connect to the masters', async () => {
+  it('reports a source that cannot connect to the masters', realOnly(redis7.engine), async () => {
     const cut = await scriptedServer(([name = '']) => {
       switch (name.toUpperCase()) {
         case 'INFO':

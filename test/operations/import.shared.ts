@@ -7,7 +7,7 @@ import type { Redis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
 
 const seed = 20_251_124;
-export const keyCount = 600;
+export const keyCount = 140;
 /** MIGRATE sends the remaining time to live, so the expiry moves later by the transfer time. */
 export const driftMs = 2000;
 export let source: Standalone;

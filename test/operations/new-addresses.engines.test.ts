@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { describeOn, serversAnd, type TestEngine } from '../helpers/servers/engines.ts';
+import { describeOn, realOnly, serversAnd, type TestEngine } from '../helpers/servers/engines.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
 
 let live: Servers | undefined;
@@ -25,7 +25,7 @@ describe('A cluster restarted at new addresses', () => {
   describeOn(['bundled', ...serversAnd('redis-6', 'valkey-8')], (engine) => {
     const taken = takenOn.includes(engine);
     const title = `is reconnected by trib fix, given the addresses${taken ? ', while other nodes have the former ones' : ''}, without losing a key`;
-    it(title, async () => {
+    it(title, realOnly(engine), async () => {
       const replicas = replicasOn[engine] ?? 0;
       live = await startServers(Array(3 * (1 + replicas)).fill(engine), { directives, nodeTimeoutMs: 3000 });
       const created = await trib([

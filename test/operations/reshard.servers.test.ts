@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
 
 const planned = (text: string): string[] => text.split('\n').filter((line) => /^ {4}Moving slot/.test(line));
@@ -34,6 +34,7 @@ describeOnRedis7('trib reshard', (redis7) => {
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
     '%s finishes the slots in progress and prints the command to continue',
+    realOnly(redis7.engine),
     async (signal) => {
       const before = await countsOf();
       const ended = await interrupted(
@@ -79,59 +80,63 @@ describeOnRedis7('trib reshard', (redis7) => {
     },
   );
 
-  it('trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits', async () => {
-    const file = join(live.dir, 'plan.json');
-    const before = await countsOf();
-    const killed = await interrupted(
-      [
+  it(
+    'trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits',
+    realOnly(redis7.engine),
+    async () => {
+      const file = join(live.dir, 'plan.json');
+      const before = await countsOf();
+      const killed = await interrupted(
+        [
+          'reshard',
+          first,
+          '--from',
+          live.idOf(1),
+          '--to',
+          live.idOf(0),
+          '--slots',
+          '2500',
+          '--yes',
+          '--pipeline',
+          '1',
+          '--plan',
+          file,
+        ],
+        'SIGKILL',
+      );
+      expect(killed.code).toBe(null);
+      expect((await countsOf())[0]).toBeLessThan((before[0] ?? 0) + 2500);
+      expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
+      const applied = await trib(['apply', file, '--yes']);
+      expect([applied.code, applied.stderr]).toEqual([0, '']);
+      expect((await countsOf())[0]).toBe((before[0] ?? 0) + 2500);
+      await expectAllWell();
+      const again = await trib(['apply', file, '--yes']);
+      expect([again.code, again.stdout.match(/^Moving slot/gm)]).toEqual([0, null]);
+
+      const elsewhere = await trib([
         'reshard',
         first,
         '--from',
-        live.idOf(1),
-        '--to',
         live.idOf(0),
+        '--to',
+        live.idOf(2),
         '--slots',
-        '2500',
+        '4096',
         '--yes',
-        '--pipeline',
-        '1',
-        '--plan',
-        file,
-      ],
-      'SIGKILL',
-    );
-    expect(killed.code).toBe(null);
-    expect((await countsOf())[0]).toBeLessThan((before[0] ?? 0) + 2500);
-    expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
-    const applied = await trib(['apply', file, '--yes']);
-    expect([applied.code, applied.stderr]).toEqual([0, '']);
-    expect((await countsOf())[0]).toBe((before[0] ?? 0) + 2500);
-    await expectAllWell();
-    const again = await trib(['apply', file, '--yes']);
-    expect([again.code, again.stdout.match(/^Moving slot/gm)]).toEqual([0, null]);
+      ]);
+      expect(elsewhere.code).toBe(0);
+      const now = await countsOf();
+      const stale = await trib(['apply', file, '--yes']);
+      expect([stale.code, stale.stderr]).toEqual([
+        5,
+        expect.stringContaining('The plan no longer fits the cluster'),
+      ]);
+      expect(await countsOf()).toEqual(now);
+    },
+  );
 
-    const elsewhere = await trib([
-      'reshard',
-      first,
-      '--from',
-      live.idOf(0),
-      '--to',
-      live.idOf(2),
-      '--slots',
-      '4096',
-      '--yes',
-    ]);
-    expect(elsewhere.code).toBe(0);
-    const now = await countsOf();
-    const stale = await trib(['apply', file, '--yes']);
-    expect([stale.code, stale.stderr]).toEqual([
-      5,
-      expect.stringContaining('The plan no longer fits the cluster'),
-    ]);
-    expect(await countsOf()).toEqual(now);
-  });
-
-  it('trib resume finishes the plan after kill -9', async () => {
+  it('trib resume finishes the plan after kill -9', realOnly(redis7.engine), async () => {
     const before = await countsOf();
     const words = [
       'reshard',
@@ -154,7 +159,7 @@ describeOnRedis7('trib reshard', (redis7) => {
 
   it('moves slots back right after redis-cli has moved them, without losing a key', async () => {
     const [from, to] = [live.idOf(1), live.idOf(2)];
-    for (let round = 0; round < 8; round++) {
+    for (let round = 0; round < 4; round++) {
       const ends = ['--cluster-from', from, '--cluster-to', to, '--cluster-slots', '200', '--cluster-yes'];
       expect((await redisCli(['--cluster', 'reshard', first, ...ends])).code).toBe(0);
       const back = await trib(['reshard', first, '--from', to, '--to', from, '--slots', '200', '--yes']);

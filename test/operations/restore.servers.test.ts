@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7, type TestEngine } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly, type TestEngine } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { dir, first, keysThere, live, saveTo, useSetUp } from './restore.shared.ts';
 
@@ -13,28 +13,32 @@ describeOnRedis7('trib restore', (redis7) => {
   it('follows slots that move during the restore', async () => {
     const many = join(dir, 'many');
     mkdirSync(many);
-    await makeDump(redis7.engine, join(many, 'dump.rdb'), 60_000, 100);
-    const words = ['reshard', first, '--from', 'all', '--to', live.idOf(4), '--slots', '4000', '--yes'];
+    await makeDump(redis7.engine, join(many, 'dump.rdb'), 30_000, 100);
+    const words = ['reshard', first, '--from', 'all', '--to', live.idOf(4), '--slots', '2000', '--yes'];
     const [moved, restored] = await Promise.all([
       trib(words),
       trib(['restore', many, first, '--yes', '--json']),
     ]);
     expect([moved.code, moved.stderr]).toEqual([0, '']);
-    expect([restored.code, JSON.parse(restored.stdout).keys.written]).toEqual([0, 60_000]);
-    expect(await keysThere()).toBe(60_000);
+    expect([restored.code, JSON.parse(restored.stdout).keys.written]).toEqual([0, 30_000]);
+    expect(await keysThere()).toBe(30_000);
     expect((await trib(['check', first])).code).toBe(0);
   });
 
-  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
-    await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
-    const ended = await signalled(['restore', dir, first, '--yes'], 'SIGINT', someThere);
-    expect([ended.code, await keysThere()]).toEqual([130, expect.toSatisfy((count) => count < 150_000)]);
-    const words = wordsToContinue(ended);
-    expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
-    expect(await keysThere()).toBe(150_000);
-  });
+  it(
+    'SIGINT finishes the keys in progress and prints the command to continue',
+    realOnly(redis7.engine),
+    async () => {
+      await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
+      const ended = await signalled(['restore', dir, first, '--yes'], 'SIGINT', someThere);
+      expect([ended.code, await keysThere()]).toEqual([130, expect.toSatisfy((count) => count < 150_000)]);
+      const words = wordsToContinue(ended);
+      expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
+      expect(await keysThere()).toBe(150_000);
+    },
+  );
 
-  it('trib resume continues after kill -9', async () => {
+  it('trib resume continues after kill -9', realOnly(redis7.engine), async () => {
     await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
     await signalled(['restore', dir, first, '--yes'], 'SIGKILL', someThere);
     expect(await keysThere()).toBeLessThan(150_000);

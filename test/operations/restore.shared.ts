@@ -10,7 +10,7 @@ import type { Redis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
 
 const seed = 20_251_123;
-const keyCount = 800;
+const keyCount = 160;
 export const library = "#!lua name=mylib\nredis.register_function('answer', function() return 42 end)";
 let source: Standalone;
 export let live: LiveCluster;

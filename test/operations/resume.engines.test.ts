@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { bringBack, dir, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
 
 describeOnRedis7('trib resume', (redis7) => {
@@ -17,36 +17,40 @@ describeOnRedis7('trib resume', (redis7) => {
     await bringBack();
   });
 
-  it('lists several plans in a script, with their start and what is left', async () => {
-    mkdirSync(join(dir, 'trib'));
-    const nobody = 999_999_999;
-    for (const from of [0, 2]) {
-      const file = join(dir, 'trib', `2026-01-0${from + 1}T10-00-00-000Z.${nobody}.1.reshard.json`);
-      expect((await run(...reshardWords(from, 1, 20), '--dry-run', '--plan', file)).code).toBe(0);
-    }
-    for (const words of [['resume', seed], ['resume']]) {
-      const listed = await run(...words);
-      expect([listed.code, listed.stderr]).toEqual([2, expect.stringMatching(/^2 plans are unfinished/)]);
-      expect(
-        listed.stderr.match(/trib apply .*\n.*started 2026-01-0[13] .*: 20 of 20 slots left/g),
-      ).toHaveLength(2);
-    }
-    expect((await run('apply', join(dir, 'trib', plans()[0] ?? ''), '--yes')).code).toBe(0);
-    expect(plans()).toHaveLength(1);
-    const [name] = plans();
-    renameSync(
-      join(dir, 'trib', name ?? ''),
-      join(dir, 'trib', `${new Date().toISOString().replaceAll(/[:.]/g, '-')}.${nobody}.1.reshard.json`),
-    );
-    expect((await run('resume', seed, '--yes')).code).toBe(0);
-    expect((await run(...reshardWords(1, 0, 20))).code).toBe(0);
-    expect((await run(...reshardWords(1, 2, 20))).code).toBe(0);
-    const abandoned = join(dir, 'trib', `2026-01-01T10-00-00-000Z.${nobody}.1.reshard.json`);
-    expect((await run(...reshardWords(0, 1, 20), '--dry-run', '--plan', abandoned)).code).toBe(0);
-    const forgotten = await run('resume', seed, '--forget', '--json');
-    expect([forgotten.code, JSON.parse(forgotten.stdout)]).toEqual([0, { ok: true, deleted: ['reshard'] }]);
-    expect(plans()).toEqual([]);
-  });
+  it(
+    'lists several plans in a script, with their start and what is left',
+    realOnly(redis7.engine),
+    async () => {
+      mkdirSync(join(dir, 'trib'));
+      const nobody = 999_999_999;
+      for (const from of [0, 2]) {
+        const file = join(dir, 'trib', `2026-01-0${from + 1}T10-00-00-000Z.${nobody}.1.reshard.json`);
+        expect((await run(...reshardWords(from, 1, 20), '--dry-run', '--plan', file)).code).toBe(0);
+      }
+      for (const words of [['resume', seed], ['resume']]) {
+        const listed = await run(...words);
+        expect([listed.code, listed.stderr]).toEqual([2, expect.stringMatching(/^2 plans are unfinished/)]);
+        expect(
+          listed.stderr.match(/trib apply .*\n.*started 2026-01-0[13] .*: 20 of 20 slots left/g),
+        ).toHaveLength(2);
+      }
+      expect((await run('apply', join(dir, 'trib', plans()[0] ?? ''), '--yes')).code).toBe(0);
+      expect(plans()).toHaveLength(1);
+      const [name] = plans();
+      renameSync(
+        join(dir, 'trib', name ?? ''),
+        join(dir, 'trib', `${new Date().toISOString().replaceAll(/[:.]/g, '-')}.${nobody}.1.reshard.json`),
+      );
+      expect((await run('resume', seed, '--yes')).code).toBe(0);
+      expect((await run(...reshardWords(1, 0, 20))).code).toBe(0);
+      expect((await run(...reshardWords(1, 2, 20))).code).toBe(0);
+      const abandoned = join(dir, 'trib', `2026-01-01T10-00-00-000Z.${nobody}.1.reshard.json`);
+      expect((await run(...reshardWords(0, 1, 20), '--dry-run', '--plan', abandoned)).code).toBe(0);
+      const forgotten = await run('resume', seed, '--forget', '--json');
+      expect([forgotten.code, JSON.parse(forgotten.stdout)]).toEqual([0, { ok: true, deleted: ['reshard'] }]);
+      expect(plans()).toEqual([]);
+    },
+  );
 
   it.each<[string, (place: string) => string | undefined]>([
     ['a file', (place) => void writeFileSync(place, '')],

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { redisCli } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
-import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { bringBack, dir, live, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
 
@@ -28,7 +28,7 @@ describeOnRedis7('trib resume', (redis7) => {
     expect((await redisCli(words)).code).toBe(0);
   };
 
-  it('removes plans that are done or replaced by a newer one', async () => {
+  it('removes plans that are done or replaced by a newer one', realOnly(redis7.engine), async () => {
     await interrupt(0, 1, 150);
     const [first] = plans();
     // The same command again moves the remaining slots and more.
@@ -47,25 +47,32 @@ describeOnRedis7('trib resume', (redis7) => {
     await bringBack();
   });
 
-  it('--yes refuses an old plan, and one after which other slots have moved', async () => {
-    await interrupt(0, 1, 100);
-    const [name = ''] = plans();
-    const old = name.replace(/^\d{4}/, (year) => String(Number(year) - 1));
-    renameSync(join(dir, 'trib', name), join(dir, 'trib', old));
-    const refused = await run('resume', seed, '--yes');
-    expect([refused.code, refused.stderr]).toEqual([
-      5,
-      expect.stringMatching(
-        /^Reshard, started .* \(365 days ago\): \d+ of 100 slots left, and that is too long ago/,
-      ),
-    ]);
-    renameSync(join(dir, 'trib', old), join(dir, 'trib', name));
-    await moveWithRedisCli(2, 0, 3);
-    const changed = await run('resume', seed, '--yes');
-    expect([changed.code, changed.stderr]).toEqual([5, expect.stringContaining('other slots have changed')]);
-    const command = /^ {2}trib (apply .*)$/m.exec(changed.stderr)?.[1] ?? '';
-    const applied = await run(...command.split(' '));
-    expect([applied.code, applied.stderr, plans()]).toEqual([0, '', []]);
-    await bringBack();
-  });
+  it(
+    '--yes refuses an old plan, and one after which other slots have moved',
+    realOnly(redis7.engine),
+    async () => {
+      await interrupt(0, 1, 100);
+      const [name = ''] = plans();
+      const old = name.replace(/^\d{4}/, (year) => String(Number(year) - 1));
+      renameSync(join(dir, 'trib', name), join(dir, 'trib', old));
+      const refused = await run('resume', seed, '--yes');
+      expect([refused.code, refused.stderr]).toEqual([
+        5,
+        expect.stringMatching(
+          /^Reshard, started .* \(365 days ago\): \d+ of 100 slots left, and that is too long ago/,
+        ),
+      ]);
+      renameSync(join(dir, 'trib', old), join(dir, 'trib', name));
+      await moveWithRedisCli(2, 0, 3);
+      const changed = await run('resume', seed, '--yes');
+      expect([changed.code, changed.stderr]).toEqual([
+        5,
+        expect.stringContaining('other slots have changed'),
+      ]);
+      const command = /^ {2}trib (apply .*)$/m.exec(changed.stderr)?.[1] ?? '';
+      const applied = await run(...command.split(' '));
+      expect([applied.code, applied.stderr, plans()]).toEqual([0, '', []]);
+      await bringBack();
+    },
+  );
 });

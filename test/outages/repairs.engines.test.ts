@@ -6,7 +6,7 @@ import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from 
 import { backup } from '../../src/operations/backup/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, on, realOnly } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { filled, keys, killAll, run, served } from './repairs.shared.ts';
 
@@ -29,8 +29,8 @@ async function detach(replica: TestNode): Promise<void> {
   await replica.call('CLIENT', 'KILL', 'TYPE', 'master');
 }
 
-describeOn(allEngines, (engine) => {
-  it('the advised command replaces all masters by their replicas', async () => {
+describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
+  it('the advised command replaces all masters by their replicas', realOnly(engine), async () => {
     const { cluster, replica } = await filled({ replicas: 1, ...on(engine) });
     await killAll(cluster, cluster.masters);
     const { stdout } = await trib(['check', replica.address]);
@@ -105,7 +105,7 @@ describeOn(allEngines, (engine) => {
     ]);
   });
 
-  it('check names a missing ACL user, a refused login and maxclients', async () => {
+  it('check names a missing ACL user, a refused login and maxclients', realOnly(engine), async () => {
     const { master, other } = await filled(on(engine));
     await master.call('ACL', 'SETUSER', 'shop', 'on', '>secret');
     expect((await untilFound([other], 'ACL user shop: missing')).nodes).toHaveLength(2);

@@ -89,7 +89,7 @@ export function itSearches(which: 'quick' | 'slow'): void {
   });
   afterAll(() => disableFaults());
 
-  const options = { timeout: isAll ? 3_600_000 : 120_000 };
+  const options = { timeout: isAll ? 3_600_000 : 120_000, concurrent: !isAll };
   for (const [name, start] of Object.entries(scenes))
     if (quickScenes.includes(name) === (which === 'quick'))
       it(`${name} is right or says so, whichever command fails`, options, () => search(name, start));

@@ -45,10 +45,14 @@ interface Running {
   readonly context: StepContext;
 }
 
-function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal): Running {
+function running(
+  options: Partial<MoveOptions> = {},
+  signal = new AbortController().signal,
+  retryTimeoutMs = 3000,
+): Running {
   const events: TribEvent[] = [];
   pool?.close();
-  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 3000 }, systemClock);
+  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs }, systemClock);
   const context: StepContext = stepContext(pool, {
     emit: (event) => events.push(event),
     signal,
@@ -57,6 +61,9 @@ function running(options: Partial<MoveOptions> = {}, signal = new AbortControlle
   });
   return { events, context };
 }
+
+/** For a state that lasts: the step waits for it to end until it loses patience. */
+const impatient = (): StepContext => running({}, undefined, 500).context;
 
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
@@ -180,7 +187,7 @@ describe('moveSlots', () => {
     fake.onRequest = (_, words) => {
       if (words[0] === 'MIGRATE') (end === 'source' ? source : target).role = 'slave';
     };
-    const moving = moveSlots(stepOf(source, target, [4]), running().context);
+    const moving = moveSlots(stepOf(source, target, [4]), impatient());
     await expect(moving).rejects.toMatchObject({ code: 'unsafe' });
     expect(source.table.get(4)).toBe(source.id);
     expect(fake.log.some((line) => line.endsWith('NODE'))).toBe(false);
@@ -192,7 +199,7 @@ describe('moveSlots', () => {
     fake.onRequest = (_, words) => {
       if (words[1] === 'COUNTKEYSINSLOT' && source.migrating.has(4)) source.migrating.clear();
     };
-    const error: unknown = await moveSlots(stepOf(source, target, [4]), running().context).catch(
+    const error: unknown = await moveSlots(stepOf(source, target, [4]), impatient()).catch(
       (reason) => reason,
     );
     expect(error).toBeInstanceOf(TribError);

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { TestNode } from '../../src/testing/index.ts';
 import { KeySender } from '../../src/transfer/write/key-sender.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { describeOn, realOnly } from '../helpers/servers/engines.ts';
 import { type Engines, fromServer, handOver, moveSlots } from './scene.ts';
 
 const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
@@ -9,38 +9,42 @@ const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
 describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
   const engines: Engines = [engine, engine];
 
-  it('continues through failovers and reshards of an untouched target, and then finds one write', async () => {
-    await using scene = await fromServer(engines, [], { masters: 2, replicas: 1 });
-    const change = async (value: string): Promise<void> => {
-      await scene.fill(50, value);
-      for (const line of ['RPUSH list', 'SADD set', 'HSET hash field', 'ZADD zset 1', 'XADD stream * a'])
-        await scene.from.call(...line.split(' '), value);
-      await scene.from.call('SET', 'session', value, 'EX', 9000);
-      await scene.from.call('PFADD', 'visitors', value);
-    };
-    await scene.from.call('RPUSH', 'list', ...jobs);
-    await scene.from.call('SADD', 'set', ...jobs);
-    await change('first');
-    await scene.follow();
-    for (const value of ['second', 'third']) {
-      await change(value);
-      await scene.caughtUp();
-    }
-    await scene.stopFollowing();
-    await change('fourth');
-    const [first, second] = scene.target.masters as [TestNode, TestNode];
-    await moveSlots(first, second, 3000, 'migrate');
-    await moveSlots(second, first, 9000, 'auto');
-    await handOver(scene.target, first);
-    for (const line of ['PFCOUNT visitors', 'DEL nothing', 'SETNX key:1 x'])
-      await scene.to.call(...line.split(' '));
-    expect(await scene.sync()).toMatchObject({ isContinued: true });
-    expect(await scene.differences()).toEqual([]);
+  it(
+    'continues through failovers and reshards of an untouched target, and then finds one write',
+    realOnly(engine),
+    async () => {
+      await using scene = await fromServer(engines, [], { masters: 2, replicas: 1 });
+      const change = async (value: string): Promise<void> => {
+        await scene.fill(50, value);
+        for (const line of ['RPUSH list', 'SADD set', 'HSET hash field', 'ZADD zset 1', 'XADD stream * a'])
+          await scene.from.call(...line.split(' '), value);
+        await scene.from.call('SET', 'session', value, 'EX', 9000);
+        await scene.from.call('PFADD', 'visitors', value);
+      };
+      await scene.from.call('RPUSH', 'list', ...jobs);
+      await scene.from.call('SADD', 'set', ...jobs);
+      await change('first');
+      await scene.follow();
+      for (const value of ['second', 'third']) {
+        await change(value);
+        await scene.caughtUp();
+      }
+      await scene.stopFollowing();
+      await change('fourth');
+      const [first, second] = scene.target.masters as [TestNode, TestNode];
+      await moveSlots(first, second, 3000, 'migrate');
+      await moveSlots(second, first, 9000, 'auto');
+      await handOver(scene.target, first);
+      for (const line of ['PFCOUNT visitors', 'DEL nothing', 'SETNX key:1 x'])
+        await scene.to.call(...line.split(' '));
+      expect(await scene.sync()).toMatchObject({ isContinued: true });
+      expect(await scene.differences()).toEqual([]);
 
-    await change('fifth');
-    await scene.to.call('HSET', 'hash', 'field', 'own');
-    await expect(scene.sync()).rejects.toThrow(/would overwrite 1 key:\n {4}- hash$/);
-  });
+      await change('fifth');
+      await scene.to.call('HSET', 'hash', 'field', 'own');
+      await expect(scene.sync()).rejects.toThrow(/would overwrite 1 key:\n {4}- hash$/);
+    },
+  );
 
   it('stops following when another client writes to a copy, but not to another key', async () => {
     await using scene = await fromServer(engines);

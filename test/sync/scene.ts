@@ -15,7 +15,7 @@ import {
   type TestCluster,
   type TestNode,
 } from '../../src/testing/index.ts';
-import { on, type TestEngine } from '../helpers/servers/engines.ts';
+import { needs, on, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
 import { Client } from './client.ts';
@@ -132,6 +132,12 @@ export class Scene<Source extends { stop(): Promise<void> }> implements AsyncDis
 
 type Shape = Omit<ClusterOptions, 'engine'>;
 export type Engines = readonly [source: TestEngine, target: TestEngine];
+
+/** Options for a block whose tests run at once on real servers: each waits two seconds until its cluster accepts writes. */
+export function sideBySide(engines: Engines): { tags: string[]; concurrent: boolean } {
+  const { tags } = needs(...engines);
+  return { tags, concurrent: tags.length > 0 };
+}
 
 export function clusterOn(engine: TestEngine, { config, ...shape }: Shape = {}): Promise<TestCluster> {
   return startCluster({ ...on(engine), ...shape, config: { 'repl-diskless-sync-delay': '0', ...config } });

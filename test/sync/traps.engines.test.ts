@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { inTier, needs } from '../helpers/servers/engines.ts';
+import { inTier, realOnly } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { type Engines, fromCluster, fromServer, handOver, moveSlots } from './scene.ts';
+import { type Engines, fromCluster, fromServer, handOver, moveSlots, sideBySide } from './scene.ts';
 
 const pairs: readonly Engines[] = [
   ['bundled', 'bundled'],
@@ -14,7 +14,7 @@ const pairs: readonly Engines[] = [
 const random = seededRandom(1);
 
 for (const engines of inTier(pairs)) {
-  describe(`a sync from ${engines.join(' to ')}`, needs(...engines), () => {
+  describe(`a sync from ${engines.join(' to ')}`, sideBySide(engines), () => {
     it('continues after a broken link without a full copy', async () => {
       await using scene = await fromServer(engines);
       await scene.fill(200);
@@ -55,7 +55,7 @@ for (const engines of inTier(pairs)) {
       });
     }
 
-    it('keeps counters and lists right while the source is resharded', async () => {
+    it('keeps counters and lists right while the source is resharded', realOnly(engines[0]), async () => {
       await using scene = await fromCluster(engines, { replicas: 1 });
       const [first, second] = scene.source.masters as [TestNode, TestNode];
       await scene.fill(500);
@@ -113,38 +113,46 @@ for (const engines of inTier(pairs)) {
       expect(await scene.differences()).toEqual([]);
     });
 
-    it('leaves keys alone that expire on the source after the cutover, even if it runs again', async () => {
-      await using scene = await fromServer(engines);
-      await scene.from.call('SET', 'session', 'x', 'PX', 700);
-      await scene.sync({ until: 'cutover' });
-      await scene.to.call('SET', 'session', 'renewed');
-      await until(async () => (await scene.from.call('DBSIZE')) === 0, 'the expiry');
-      expect(await scene.sync({ until: 'cutover', replaceTarget: true })).toMatchObject({
-        cutover: { stoppedMs: null },
-      });
-      await expect(scene.sync({ until: 'stopped' })).rejects.toThrow(
-        'The cutover to this target is complete',
-      );
-      expect(String(await scene.to.call('GET', 'session'))).toBe('renewed');
-    });
+    it(
+      'leaves keys alone that expire on the source after the cutover, even if it runs again',
+      realOnly(engines[0]),
+      async () => {
+        await using scene = await fromServer(engines);
+        await scene.from.call('SET', 'session', 'x', 'PX', 700);
+        await scene.sync({ until: 'cutover' });
+        await scene.to.call('SET', 'session', 'renewed');
+        await until(async () => (await scene.from.call('DBSIZE')) === 0, 'the expiry');
+        expect(await scene.sync({ until: 'cutover', replaceTarget: true })).toMatchObject({
+          cutover: { stoppedMs: null },
+        });
+        await expect(scene.sync({ until: 'stopped' })).rejects.toThrow(
+          'The cutover to this target is complete',
+        );
+        expect(String(await scene.to.call('GET', 'session'))).toBe('renewed');
+      },
+    );
 
-    it('copies collections that exceed one RESTORE in parts, and names such a string', async () => {
-      await using scene = await fromServer(engines, ['--rdbcompression', 'no'], {
-        config: { 'proto-max-bulk-len': '1mb' },
-      });
-      const words = Array.from({ length: 1200 }, () => random.hex(20).repeat(50));
-      await scene.from.call('RPUSH', 'list', ...words);
-      await scene.from.call('EXPIRE', 'list', 5000);
-      await scene.from.call('SADD', 'set', ...words);
-      await scene.from.call('HSET', 'hash', ...words, 'brief', 'x');
-      await scene.from.call('HEXPIRE', 'hash', 5000, 'FIELDS', 1, 'brief');
-      await scene.from.call('ZADD', 'zset', ...words.flatMap((word, index) => [index / 3, word]));
-      await scene.from.call('SET', 'text', words.join());
-      await expect(scene.sync()).rejects.toThrow(/cannot hold 1 key .*proto-max-bulk-len.*- text$/s);
-      await scene.from.call('DEL', 'text');
-      await scene.sync();
-      expect(await scene.differences()).toEqual([]);
-    });
+    it(
+      'copies collections that exceed one RESTORE in parts, and names such a string',
+      realOnly(engines[0]),
+      async () => {
+        await using scene = await fromServer(engines, ['--rdbcompression', 'no'], {
+          config: { 'proto-max-bulk-len': '1mb' },
+        });
+        const words = Array.from({ length: 1200 }, () => random.hex(20).repeat(50));
+        await scene.from.call('RPUSH', 'list', ...words);
+        await scene.from.call('EXPIRE', 'list', 5000);
+        await scene.from.call('SADD', 'set', ...words);
+        await scene.from.call('HSET', 'hash', ...words, 'brief', 'x');
+        await scene.from.call('HEXPIRE', 'hash', 5000, 'FIELDS', 1, 'brief');
+        await scene.from.call('ZADD', 'zset', ...words.flatMap((word, index) => [index / 3, word]));
+        await scene.from.call('SET', 'text', words.join());
+        await expect(scene.sync()).rejects.toThrow(/cannot hold 1 key .*proto-max-bulk-len.*- text$/s);
+        await scene.from.call('DEL', 'text');
+        await scene.sync();
+        expect(await scene.differences()).toEqual([]);
+      },
+    );
 
     it('recovers when the output buffer of the source overflows', async () => {
       await using scene = await fromServer(engines, ['--repl-backlog-size', '16kb']);

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import type { SyncOptions } from '../../src/operations/sync/run.ts';
 import type { SourceUsage } from '../../src/plan/reports.ts';
-import { inTier, needs } from '../helpers/servers/engines.ts';
-import { fromServer } from './scene.ts';
+import { inTier } from '../helpers/servers/engines.ts';
+import { fromServer, sideBySide } from './scene.ts';
 
 type Scene = Awaited<ReturnType<typeof fromServer>>;
 
@@ -20,7 +20,7 @@ async function usageOf(scene: Scene, options: Partial<SyncOptions> = {}): Promis
 }
 
 for (const source of inTier(['bundled', 'redis-6.2', 'redis-7.2', 'redis-8.8', 'valkey-9'])) {
-  describe(`the writes of ${source}`, needs(source), () => {
+  describe(`the writes of ${source}`, sideBySide([source, 'bundled']), () => {
     it('are reported only if they use keys of several slots', async () => {
       await using scene = await fromServer([source, 'bundled']);
       const options = { match: '[^o]*' };

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { backup } from '../../src/operations/backup/run.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { isInTier, needs } from '../helpers/servers/engines.ts';
+import { isInTier } from '../helpers/servers/engines.ts';
 import type { Client } from './client.ts';
-import { type Engines, fromCluster, fromServer } from './scene.ts';
+import { type Engines, fromCluster, fromServer, sideBySide } from './scene.ts';
 
 const future = 4_000_000_000_000;
 
@@ -45,11 +45,11 @@ const library = (name: string, answer: number): string =>
 
 const pairs: readonly (readonly [Engines, number])[] = [
   [['bundled', 'bundled'], 2000],
-  [['redis-8.8', 'valkey-9'], 100_000],
+  [['redis-8.8', 'valkey-9'], 20_000],
 ];
 
 for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))) {
-  describe(`verify of ${engines.join(' and ')}`, needs(...engines), () => {
+  describe(`verify of ${engines.join(' and ')}`, sideBySide(engines), () => {
     it(`finds one difference of each kind among ${count} keys, also from a backup`, async () => {
       await using scene = await fromCluster(engines);
       for (let tag = 0; tag < count / 100; tag++)

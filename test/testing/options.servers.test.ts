@@ -1,9 +1,9 @@
 import { describe, it } from 'vitest';
-import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { movesAndFailsOver } from './options.shared.ts';
 
 describe('password and tls', () => {
-  describeOn(allEngines, (engine) => {
+  describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     it('work in a cluster of processes', () => movesAndFailsOver({ processes: true, ...on(engine) }));
   });
 });

@@ -86,3 +86,8 @@ export function describeOnRedis7(title: string, tests: (redis7: Redis7) => void)
     );
   });
 }
+
+/** Options for a slow test that shows nothing on bundled nodes that it does not show on the real servers of its block. */
+export function realOnly(engine: TestEngine): { readonly skip: boolean } {
+  return { skip: takesSamples && engine === 'bundled' };
+}

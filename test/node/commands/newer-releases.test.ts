@@ -4,7 +4,7 @@ import { until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 describe('WAITAOF', () => {
-  it.each(['always', 'everysec'])(
+  it.concurrent.each(['always', 'everysec'])(
     'waits for the append only files of both nodes with appendfsync %s',
     async (policy) => {
       const directives = ['--appendonly', 'yes', '--appendfsync', policy, '--repl-diskless-sync-delay', '0'];

@@ -3,7 +3,7 @@ import { nodeById } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -54,7 +54,7 @@ describeOnRedis7('trib del-node', (redis7) => {
     await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
   });
 
-  it('removes a node that is down, but not one that still owns slots', async () => {
+  it('removes a node that is down, but not one that still owns slots', realOnly(redis7.engine), async () => {
     live = await startCluster(4, {
       ...redis7,
       replicas: 0,

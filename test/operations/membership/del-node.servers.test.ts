@@ -5,7 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -36,33 +36,37 @@ async function expectToStay(port: number, ...others: number[]): Promise<void> {
 }
 
 describeOnRedis7('trib del-node', (redis7) => {
-  it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
-    live = await startCluster(6, {
-      ...redis7,
-      replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
-    });
-    const [seed = ''] = live.addresses;
-    const dataset = makeDataset(5000, 20_261_120, Date.now());
-    await loadDataset(live.ports[1] ?? 0, dataset);
-    const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
-    await until(() => traffic.writes > 100, 'traffic');
-    const before = await live.topology();
-    const [replica] = replicasOf(before, live.idOf(0));
-    // HOST:PORT is the node to remove.
-    const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
-    expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
-    expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
-    await expectUndisturbed(traffic);
-    await expectNothingLost(live.ports[1] ?? 0, dataset);
-    const topology = await live.topology(1);
-    expect(topology.nodes).toHaveLength(5);
-    expect([live.idOf(1), live.idOf(2)]).toContain(nodeById(topology, replica?.id ?? '')?.masterId);
-    expect([1, 2].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([8192, 8192]);
-    expect((await trib(['check', live.addresses[1] ?? ''])).code).toBe(0);
-    // The reset has emptied the node, so it can be added again.
-    expect(await live.call(0, 'DBSIZE')).toBe(0);
-  });
+  it(
+    '--drain moves all slots under traffic without losing a write, and reassigns the replica',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(6, {
+        ...redis7,
+        replicas: 1,
+        directives: [['cluster-migration-barrier', '100']],
+      });
+      const [seed = ''] = live.addresses;
+      const dataset = makeDataset(5000, 20_261_120, Date.now());
+      await loadDataset(live.ports[1] ?? 0, dataset);
+      const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
+      await until(() => traffic.writes > 100, 'traffic');
+      const before = await live.topology();
+      const [replica] = replicasOf(before, live.idOf(0));
+      // HOST:PORT is the node to remove.
+      const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
+      expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
+      expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
+      await expectUndisturbed(traffic);
+      await expectNothingLost(live.ports[1] ?? 0, dataset);
+      const topology = await live.topology(1);
+      expect(topology.nodes).toHaveLength(5);
+      expect([live.idOf(1), live.idOf(2)]).toContain(nodeById(topology, replica?.id ?? '')?.masterId);
+      expect([1, 2].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([8192, 8192]);
+      expect((await trib(['check', live.addresses[1] ?? ''])).code).toBe(0);
+      // The reset has emptied the node, so it can be added again.
+      expect(await live.call(0, 'DBSIZE')).toBe(0);
+    },
+  );
 });
 
 /** The tests above run on Redis 7.0. */

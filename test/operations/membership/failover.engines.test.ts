@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -58,40 +58,46 @@ describeOnRedis7('trib failover', (redis7) => {
     expect((await refusal(seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
   });
 
-  it('--takeover works without a majority, and the error of --force explains why it cannot', async () => {
-    live = await startCluster(6, {
-      ...redis7,
-      replicas: 1,
-      nodeTimeoutMs: 500,
-      // Prevent automatic failovers.
-      directives: [['cluster-replica-no-failover', 'yes']],
-    });
-    const [one, two] = [await replicaOf(0), await replicaOf(2)];
-    const seed = live.addresses[1] ?? '';
-    await Promise.all([live.kill(0), live.kill(2)]);
-    await until(
-      async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:fail') === true,
-      'the end',
-    );
-    const manual = await trib(['failover', seed, live.idOf(one)]);
-    expect([manual.code, manual.stderr]).toEqual([5, expect.stringContaining('--takeover')]);
-    const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
-    expect([forced.code, forced.stderr]).toEqual([6, expect.stringContaining('which is no majority')]);
-    for (const replica of [one, two]) {
-      const taken = await trib(['failover', seed, live.idOf(replica), '--takeover']);
-      expect([taken.code, taken.stderr]).toEqual([0, '']);
-    }
-    const topology = await live.topology(1);
-    expect([one, two].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([5461, 5461]);
-    await until(
-      async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:ok') === true,
-      'service',
-    );
-    // The dead node can be removed now.
-    const removed = await trib(['del-node', seed, live.idOf(0), '--yes']);
-    expect([removed.code, removed.stderr]).toEqual([0, '']);
-    expect(removed.stdout).toContain('is unreachable. When it returns');
-  });
+  it(
+    '--takeover works without a majority, and the error of --force explains why it cannot',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(6, {
+        ...redis7,
+        replicas: 1,
+        nodeTimeoutMs: 500,
+        // Prevent automatic failovers.
+        directives: [['cluster-replica-no-failover', 'yes']],
+      });
+      const [one, two] = [await replicaOf(0), await replicaOf(2)];
+      const seed = live.addresses[1] ?? '';
+      await Promise.all([live.kill(0), live.kill(2)]);
+      await until(
+        async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:fail') === true,
+        'the end',
+      );
+      const manual = await trib(['failover', seed, live.idOf(one)]);
+      expect([manual.code, manual.stderr]).toEqual([5, expect.stringContaining('--takeover')]);
+      const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
+      expect([forced.code, forced.stderr]).toEqual([6, expect.stringContaining('which is no majority')]);
+      for (const replica of [one, two]) {
+        const taken = await trib(['failover', seed, live.idOf(replica), '--takeover']);
+        expect([taken.code, taken.stderr]).toEqual([0, '']);
+      }
+      const topology = await live.topology(1);
+      expect([one, two].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
+        5461, 5461,
+      ]);
+      await until(
+        async () => (await live.call(1, 'CLUSTER', 'INFO'))?.toString().includes('state:ok') === true,
+        'service',
+      );
+      // The dead node can be removed now.
+      const removed = await trib(['del-node', seed, live.idOf(0), '--yes']);
+      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      expect(removed.stdout).toContain('is unreachable. When it returns');
+    },
+  );
 
   it('--force promotes the replica of a dead master', async () => {
     live = await startCluster(6, {

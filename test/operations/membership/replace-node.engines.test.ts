@@ -5,7 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -55,78 +55,99 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     ]);
   });
 
-  it('refuses a used new node, an unknown or unreachable old one, and missing arguments', async () => {
-    live = await startCluster(3, {
-      ...redis7,
-      spares: 1,
-      directives: [['cluster-require-full-coverage', 'no']],
-    });
-    const [seed = '', , , spare = ''] = live.addresses;
-    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
-      const before = await live.fingerprint(0, 1, 3);
-      const refused = await trib(['replace-node', ...words, '--yes']);
-      expect(await live.fingerprint(0, 1, 3)).toBe(before);
-      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
-    };
-    expect(await refusal(seed, live.idOf(0))).toEqual([2, 'Expected OLD_NODE and NEW_HOST:PORT.']);
-    expect(await refusal(seed, 'ffff', spare)).toEqual([2, 'No node of the cluster matches "ffff".']);
-    expect(await refusal(seed, live.idOf(0), '127.0.0.1:1')).toEqual([
-      3,
-      expect.stringContaining('Cannot connect'),
-    ]);
-    expect(await refusal(seed, live.idOf(0), 'nonsense')).toEqual([
-      2,
-      expect.stringContaining('is not an address'),
-    ]);
-    expect(await refusal(seed, live.idOf(0), live.addresses[1] ?? '')).toEqual([
-      5,
-      '[ERR] Node 127.0.0.1:7002 is already in this cluster.',
-    ]);
-    await live.call(3, 'CLUSTER', 'ADDSLOTS', 9);
-    expect(await refusal(seed, live.idOf(0), spare)).toEqual([
-      5,
-      '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slots.',
-    ]);
-    await live.call(3, 'CLUSTER', 'DELSLOTS', 9);
-    await live.kill(2);
-    const refused = await trib(['replace-node', seed, live.idOf(2), spare, '--yes']);
-    expect([refused.code, refused.stderr]).toEqual([5, expect.stringMatching(/--takeover|fix your cluster/)]);
-  });
+  it(
+    'refuses a used new node, an unknown or unreachable old one, and missing arguments',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(3, {
+        ...redis7,
+        spares: 1,
+        directives: [['cluster-require-full-coverage', 'no']],
+      });
+      const [seed = '', , , spare = ''] = live.addresses;
+      const refusal = async (...words: string[]): Promise<[number | null, string]> => {
+        const before = await live.fingerprint(0, 1, 3);
+        const refused = await trib(['replace-node', ...words, '--yes']);
+        expect(await live.fingerprint(0, 1, 3)).toBe(before);
+        return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
+      };
+      expect(await refusal(seed, live.idOf(0))).toEqual([2, 'Expected OLD_NODE and NEW_HOST:PORT.']);
+      expect(await refusal(seed, 'ffff', spare)).toEqual([2, 'No node of the cluster matches "ffff".']);
+      expect(await refusal(seed, live.idOf(0), '127.0.0.1:1')).toEqual([
+        3,
+        expect.stringContaining('Cannot connect'),
+      ]);
+      expect(await refusal(seed, live.idOf(0), 'nonsense')).toEqual([
+        2,
+        expect.stringContaining('is not an address'),
+      ]);
+      expect(await refusal(seed, live.idOf(0), live.addresses[1] ?? '')).toEqual([
+        5,
+        '[ERR] Node 127.0.0.1:7002 is already in this cluster.',
+      ]);
+      await live.call(3, 'CLUSTER', 'ADDSLOTS', 9);
+      expect(await refusal(seed, live.idOf(0), spare)).toEqual([
+        5,
+        '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slots.',
+      ]);
+      await live.call(3, 'CLUSTER', 'DELSLOTS', 9);
+      await live.kill(2);
+      const refused = await trib(['replace-node', seed, live.idOf(2), spare, '--yes']);
+      expect([refused.code, refused.stderr]).toEqual([
+        5,
+        expect.stringMatching(/--takeover|fix your cluster/),
+      ]);
+    },
+  );
 
-  it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
-    live = await startCluster(8, {
-      ...redis7,
-      replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
-    });
-    const [seed = ''] = live.addresses;
-    const moved = ['reshard', seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', '1000', '--yes'];
-    expect((await trib(moved)).code).toBe(0);
-    const drained = await trib(['drain', seed, live.idOf(3)], { input: 'yes\n' });
-    expect([drained.code, drained.stderr]).toEqual([0, '']);
-    const text = live.normalise(drained.stdout);
-    expect(text).toContain('>>> Set cluster-allow-replica-migration of 127.0.0.1:7004 to no temporarily');
-    expect(text).toMatch(
-      /\[NOTE\] 127.0.0.1:700\d became a replica of 127.0.0.1:700\d, which took the last slot of its master/,
-    );
-    expect(text).toContain('[OK] The master has no slots left.');
-    const topology = await live.topology();
-    // Before: 3096, 5096 and 4096 slots.
-    expect([0, 1, 2, 3].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
-      5462, 5461, 5461, 0,
-    ]);
-    expect(nodeById(topology, live.idOf(3))?.role).toBe('master');
-    expect(String(await live.call(3, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
-    // A second drain has nothing to do.
-    expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
-    const replica = await trib(['drain', seed, live.idOf(4), '--yes']);
-    expect([replica.code, replica.stderr]).toEqual([
-      2,
-      expect.stringContaining('is a replica; only masters have slots'),
-    ]);
-  });
+  it(
+    'drain fills up the masters with the fewest slots, and the drained node stays a master',
+    realOnly(redis7.engine),
+    async () => {
+      live = await startCluster(8, {
+        ...redis7,
+        replicas: 1,
+        directives: [['cluster-migration-barrier', '100']],
+      });
+      const [seed = ''] = live.addresses;
+      const moved = [
+        'reshard',
+        seed,
+        '--from',
+        live.idOf(0),
+        '--to',
+        live.idOf(1),
+        '--slots',
+        '1000',
+        '--yes',
+      ];
+      expect((await trib(moved)).code).toBe(0);
+      const drained = await trib(['drain', seed, live.idOf(3)], { input: 'yes\n' });
+      expect([drained.code, drained.stderr]).toEqual([0, '']);
+      const text = live.normalise(drained.stdout);
+      expect(text).toContain('>>> Set cluster-allow-replica-migration of 127.0.0.1:7004 to no temporarily');
+      expect(text).toMatch(
+        /\[NOTE\] 127.0.0.1:700\d became a replica of 127.0.0.1:700\d, which took the last slot of its master/,
+      );
+      expect(text).toContain('[OK] The master has no slots left.');
+      const topology = await live.topology();
+      // Before: 3096, 5096 and 4096 slots.
+      expect([0, 1, 2, 3].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
+        5462, 5461, 5461, 0,
+      ]);
+      expect(nodeById(topology, live.idOf(3))?.role).toBe('master');
+      expect(String(await live.call(3, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))).toContain('yes');
+      // A second drain has nothing to do.
+      expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
+      const replica = await trib(['drain', seed, live.idOf(4), '--yes']);
+      expect([replica.code, replica.stderr]).toEqual([
+        2,
+        expect.stringContaining('is a replica; only masters have slots'),
+      ]);
+    },
+  );
 
-  it('drain reports a drained master that became a replica', async () => {
+  it('drain reports a drained master that became a replica', realOnly(redis7.engine), async () => {
     live = await startCluster(4, redis7);
     await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
     const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);

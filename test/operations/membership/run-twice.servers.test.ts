@@ -11,7 +11,7 @@ import {
   startAlone,
   startCluster,
 } from '../../helpers/servers/clusters.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { describeOn, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { expectRefusal, expectUnchanged, succeed } from './run-twice.shared.ts';
 
@@ -43,7 +43,7 @@ function topologyFile(replicas: number): string {
 describeOn(['bundled', 'redis-server'], (engine) => {
   const quick = { engine, nodeTimeoutMs: 1000 };
 
-  describe('at a later start', () => {
+  describe('at a later start', realOnly(engine), () => {
     it('create accepts a cluster that has failed over, grown and been resharded, all by host names', async () => {
       live = await startCluster(6, { ...quick, replicas: 1, spares: 1 });
       await fill();

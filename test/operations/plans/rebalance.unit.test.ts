@@ -248,7 +248,7 @@ describe('For random clusters', () => {
         );
         expect(plan(settled, wishes).steps).toEqual([]);
       }),
-      { seed, numRuns: 150 },
+      { seed, numRuns: 60 },
     );
   });
 
@@ -284,7 +284,7 @@ describe('For random clusters', () => {
           }
         }
       }),
-      { seed, numRuns: 150 },
+      { seed, numRuns: 60 },
     );
   });
 

@@ -34,10 +34,9 @@ describe('planReshard', () => {
           const owned = SlotSet.fromRanges(
             topology.nodes.find(({ id }) => id === step.source.id)?.slots ?? [],
           );
-          for (const slot of SlotSet.fromRanges(step.slots)) {
-            expect(owned.has(slot)).toBe(true);
-            expect(seen.add(slot)).toBe(true);
-          }
+          const moved = [...SlotSet.fromRanges(step.slots)];
+          expect(moved.filter((slot) => !owned.has(slot))).toEqual([]);
+          expect(moved.filter((slot) => !seen.add(slot))).toEqual([]);
         }
         expect(seen.size).toBeLessThanOrEqual(slots);
         expect(seen.size).toBe(countMovedSlots(plan));

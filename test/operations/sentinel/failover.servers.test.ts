@@ -47,12 +47,17 @@ class Writer {
 
 describeOn(['redis-server', 'valkey-9'], (engine) => {
   let group: LiveGroup;
+  /** Sentinels learn of a priority at this interval. One engine shows that trib waits for the default. */
+  const infoPeriodMs = engine === 'redis-server' ? '10000' : '2000';
+  const infoEvery = (ms: string): Promise<unknown> =>
+    Promise.all(group.sentinels.map((port) => group.call(port, 'SENTINEL', 'DEBUG', 'info-period', ms)));
   beforeAll(async () => {
     group = await startGroup({
       servers: [engine, engine, engine],
       sentinels: [engine, engine, engine],
       downAfterMs: 3000,
     });
+    await infoEvery(infoPeriodMs);
   });
   afterAll(() => group?.stop());
 
@@ -106,14 +111,12 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
       );
       return lists.every((list) => /(?:master-link-status,ok.*?slave-priority,100,.*?){2}/.test(list));
     }, 'replicas that are connected and have the same priority');
-    const infoEvery = (ms: string): Promise<unknown> =>
-      Promise.all(group.sentinels.map((port) => group.call(port, 'SENTINEL', 'DEBUG', 'info-period', ms)));
     await infoEvery('600000');
     const words = ['failover', group.at(group.sentinels[0]), group.at(chosen)];
     const { code, stdout } = await signalled(words, 'SIGINT', async () => (await priority()) === '1');
     expect([code, stdout]).toEqual([130, expect.stringMatching(/\[NOTE\] Nothing was promoted\.\n$/)]);
     expect([await priority(), await masterPort()]).toEqual(['100', master]);
-    await infoEvery('10000');
+    await infoEvery(infoPeriodMs);
   });
 
   it('refuses what the Sentinels would not do', async () => {

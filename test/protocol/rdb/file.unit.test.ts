@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RdbEntry, RdbError, RdbReader } from '../../../src/protocol/rdb/reader.ts';
@@ -98,7 +99,9 @@ describe('RdbReader', () => {
     for (const trailingBytes of [0, 40]) {
       const { entries, bytes } = read(Buffer.concat([whole, Buffer.alloc(trailingBytes, 7)]), 100);
       expect(entries.map(({ key }) => key)).toEqual(['long', 'k']);
-      expect(entries[0]?.value).toMatchObject({ elements });
+      // Matchers take seconds for a list of this length.
+      const found = (entries[0]?.value as { elements?: unknown } | undefined)?.elements;
+      expect(isDeepStrictEqual(found, elements)).toBe(true);
       expect(bytes).toBe(whole.length);
     }
   });

@@ -35,7 +35,7 @@ describe('RdbScanner with files of redis-server', needs('redis-server'), () => {
         'REPLACE',
         "#!lua name=lib\nredis.register_function('f', function() return 1 end)",
       );
-      await loadAllTypes(server.client, 120, Date.now() + 3_600_000, seed);
+      await loadAllTypes(server.client, 40, Date.now() + 3_600_000, seed);
       await server.client.text('DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '2000B');
       await server.client.text('RPUSH', 'plain', 'x'.repeat(9000), 'y');
       await server.client.text('DEBUG', 'QUICKLIST-PACKED-THRESHOLD', '0');

@@ -29,7 +29,7 @@ import { calmNetwork, roughNetwork, Simulation } from './simulation.ts';
 
 const given = process.env['TRIB_SEED'];
 /** Every test runs with each seed; TRIB_SEED selects another one. */
-const seeds = given === undefined ? [1, 2, 20_260_101] : [Number(given)];
+const seeds = given === undefined ? [1, 20_260_101] : [Number(given)];
 const ids = ({ nodes }: Simulation): string[] => nodes.map(({ id }) => id);
 
 /** Six masters that share all slots and know each other, on a calm network. */

@@ -67,14 +67,11 @@ describe('userLine', () => {
         const again = (readAclFile(line, 'users.acl', settings) as UserTable).get('ann') as User;
         expect(userLine(again)).toBe(line);
         for (const [i, selector] of user.selectors.entries()) {
-          const other = again.selectors[i];
-          for (const command of settings.commands.all) {
-            expect(other?.commands.has(command)).toBe(selector.commands.has(command));
-            if (!selector.commands.has(command))
-              expect(other?.commands.firstArgumentsOf(command)).toEqual(
-                selector.commands.firstArgumentsOf(command),
-              );
-          }
+          const allowedBy = (one: typeof selector | undefined): unknown[] =>
+            [...settings.commands.all].map(
+              (command) => one?.commands.has(command) || one?.commands.firstArgumentsOf(command),
+            );
+          expect(allowedBy(again.selectors[i])).toEqual(allowedBy(selector));
         }
       }),
       { numRuns: 60 },

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
 import { type CuttableLink, cuttableLink } from '../../helpers/faults/cuttable-link.ts';
-import { inTier, needs } from '../../helpers/servers/engines.ts';
+import { needs, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -74,13 +74,13 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'bundled'],
 ];
 
-describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, replicaEngine) => {
+describe.each(pairs)('%s as master, %s as replica', (masterEngine, replicaEngine) => {
   it.each([
     ['yes', 'disabled'],
     ['no', 'swapdb'],
   ])(
     `resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`,
-    needs(masterEngine, replicaEngine),
+    { ...needs(masterEngine, replicaEngine), ...(masterEngine === replicaEngine && realOnly(masterEngine)) },
     async (sync, load) => {
       const random = seededRandom(seed);
       const master = await start(masterEngine, '--repl-backlog-size', '100mb', '--repl-diskless-sync', sync);
@@ -109,13 +109,11 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
   );
 });
 
-describe.each(
-  inTier([
-    ['redis-server', 'bundled', 'redis-server'],
-    ['bundled', 'redis-server', 'bundled'],
-    ['bundled', 'bundled', 'bundled'],
-  ] as const),
-)('a chain of %s, %s and %s', (first, second, third) => {
+describe.each([
+  ['redis-server', 'bundled', 'redis-server'],
+  ['bundled', 'redis-server', 'bundled'],
+  ['bundled', 'bundled', 'bundled'],
+] as const)('a chain of %s, %s and %s', (first, second, third) => {
   it(`survives cuts of either link (seed ${seed})`, needs(first, second, third), async () => {
     const random = seededRandom(seed + 1);
     const more = ['--repl-backlog-size', '100mb'];

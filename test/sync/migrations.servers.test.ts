@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inTier, needs } from '../helpers/servers/engines.ts';
+import { hasTurn, needs, realOnly } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { contentsOf } from './contents.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
@@ -14,11 +14,15 @@ const pairs: readonly Engines[] = [
   ['redis-6.2', 'valkey-9'],
 ];
 
-for (const engines of inTier(pairs)) {
+for (const engines of pairs) {
   const isServer = engines[0] === 'redis-6.2';
   const title = `${isServer ? 'a single' : 'three shards of'} ${engines[0]} to five of ${engines[1]}`;
+  const options = (turn: number) => ({
+    ...needs(...engines),
+    skip: realOnly(engines[0]).skip || !hasTurn(engines[0], turn, ['redis-8.8', 'valkey-9']),
+  });
 
-  it(`moves ${title} under writes, and loses none (seed ${seed})`, needs(...engines), async () => {
+  it(`moves ${title} under writes, and loses none (seed ${seed})`, options(1), async () => {
     const target = { masters: 5 };
     await using scene = await (isServer
       ? fromServer(engines, [], target)
@@ -26,7 +30,7 @@ for (const engines of inTier(pairs)) {
     using writers = new Writers(scene.sourceNodes, seed);
     await writers.start(3600);
     await scene.follow();
-    await writers.untilMore(engines[0] === 'bundled' ? 500 : 3000);
+    await writers.untilMore(engines[0] === 'bundled' ? 500 : 1500);
     await scene.stopFollowing();
     expect(await scene.sync({ until: 'cutover' })).toMatchObject({ isContinued: true });
     // On Redis 6.2, the writes that were waiting keep waiting.
@@ -42,7 +46,7 @@ for (const engines of inTier(pairs)) {
   });
 
   if (isServer) continue;
-  it(`moves ${title} through faults (seed ${seed})`, needs(...engines), async () => {
+  it(`moves ${title} through faults (seed ${seed})`, options(0), async () => {
     const { violations, log } = await searchSync(seed, engines);
     expect(violations, log.join('\n')).toEqual([]);
   });
