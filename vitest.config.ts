@@ -52,6 +52,8 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst },
     // Test files share the modules of their worker: loading src/ again for each takes longer than the tests of pure code.
     isolate: false,
+    // Without it, each project and each run transforms src/ again.
+    experimental: { fsModuleCache: true },
     // Ends tests that hang; on a busy machine a test that starts a dozen servers takes a minute.
     testTimeout: 180_000,
     hookTimeout: 180_000,

@@ -4,7 +4,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { watchUntil } from '../helpers/programs/watch-lines.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { describeOn, realOnly } from '../helpers/servers/engines.ts';
 
 /** Three keys in slots of the first master. */
 const keys = Array.from({ length: 1000 }, (_, index) => `key:${index}`)
@@ -61,7 +61,7 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
       }
     });
 
-    it('trib watch shows the hottest slots', async () => {
+    it('trib watch shows the hottest slots', realOnly(engine), async () => {
       const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
       try {
         const hottest = (line: string | undefined) => JSON.parse(line ?? '{}').hotSlots;

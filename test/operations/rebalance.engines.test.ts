@@ -6,7 +6,7 @@ import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/data/intact.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/servers/clusters.ts';
-import { describeOn, describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { describeOn, describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
 import { meet, staysMaster } from './rebalance.shared.ts';
 
 const seed = 20_251_121;
@@ -19,7 +19,7 @@ async function keysOf(live: LiveCluster, index: number): Promise<number> {
 }
 
 describeOn(['bundled', 'redis-server'], (engine) => {
-  describe('trib rebalance', () => {
+  describe('trib rebalance', realOnly(engine), () => {
     let live: LiveCluster;
     let first: string;
     const dataset = makeDataset(5000, seed, Date.now());

@@ -37,7 +37,7 @@ describeOnRedis7('trib restore', (redis7) => {
       const own = await copiesOn([port]);
       expect([...own.keys()].every((key) => owners[keySlot(key)] === port)).toBe(true);
     }
-    const text = live.normalise(restored.stdout).replaceAll(/[\d.]+ MB/g, '<size>');
+    const text = live.normalise(restored.stdout).replaceAll(/[\d.]+ [kM]B/g, '<size>');
     await expect(text).toMatchFileSnapshot('../transcripts/restore.txt');
 
     // Restore again: all keys are identical, although hash tables have another order.

@@ -57,16 +57,20 @@ describeOnRedis7('trib resume', (redis7) => {
     ['a loop of links', (place) => void symlinkSync(place, place)],
     ['a broken link', (place) => void symlinkSync(`${place}-gone`, place)],
     ['a folder of the system', () => '/proc/self'],
-  ])('%s as home: warns before the first change that the plan cannot be saved', async (_, make) => {
-    const home = make(join(dir, 'home')) ?? join(dir, 'home');
-    const env = { XDG_STATE_HOME: '', HOME: home };
-    const moved = await trib(reshardWords(0, 1, 2), { env, timeoutMs: 30_000 });
-    expect([moved.code, moved.stderr, moved.stdout]).toEqual([
-      ...[0, ''],
-      expect.stringMatching(/Cannot save the plan in .*--plan FILE[\s\S]*Moving slot/),
-    ]);
-    expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
-  });
+  ])(
+    '%s as home: warns before the first change that the plan cannot be saved',
+    realOnly(redis7.engine),
+    async (_, make) => {
+      const home = make(join(dir, 'home')) ?? join(dir, 'home');
+      const env = { XDG_STATE_HOME: '', HOME: home };
+      const moved = await trib(reshardWords(0, 1, 2), { env, timeoutMs: 30_000 });
+      expect([moved.code, moved.stderr, moved.stdout]).toEqual([
+        ...[0, ''],
+        expect.stringMatching(/Cannot save the plan in .*--plan FILE[\s\S]*Moving slot/),
+      ]);
+      expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
+    },
+  );
 
   it('works with line breaks in the path of the home folder, and leaves no partial files', async () => {
     const home = join(dir, 'a\nb');

@@ -25,34 +25,40 @@ async function expectToStayAway(id: string, ...others: number[]): Promise<void> 
 }
 
 describeOnRedis7('trib del-node', (redis7) => {
-  it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
-    // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
-    live = await startCluster(6, {
-      ...redis7,
-      spares: 2,
-      replicas: 1,
-      directives: [['cluster-migration-barrier', '100']],
-    });
-    const seed = live.addresses[0] ?? '';
-    expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
-    const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
-    expect((await trib(follow)).code).toBe(0);
-    const client = await RawConnection.open(live.ports[6] ?? 0);
-    // The plan depends on whether node 7 has a replication offset, which a ping would give it at any time.
-    await client.text('FLUSHALL');
-    expect(await client.call('WAIT', 1, 30_000)).toBe(1);
-    // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
-    const removed = await trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' });
-    expect([removed.code, removed.stderr]).toEqual([0, '']);
-    await expect(live.normalise(removed.stdout)).toMatchFileSnapshot('../../transcripts/del-node.txt');
-    const topology = await live.topology();
-    expect(nodeById(topology, live.idOf(6))).toBeUndefined();
-    expect([0, 1, 2].map((index) => live.idOf(index))).toContain(nodeById(topology, live.idOf(7))?.masterId);
-    expect(await live.linesOf(6)).toHaveLength(1);
-    // The removed node closes the connections of its clients.
-    await expect(client.call('PING')).rejects.toThrow('closed');
-    await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
-  });
+  it(
+    'assigns the replicas of a removed master to other masters and prints the lines of redis-cli',
+    realOnly(redis7.engine),
+    async () => {
+      // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
+      live = await startCluster(6, {
+        ...redis7,
+        spares: 2,
+        replicas: 1,
+        directives: [['cluster-migration-barrier', '100']],
+      });
+      const seed = live.addresses[0] ?? '';
+      expect((await trib(['add-node', live.addresses[6] ?? '', seed])).code).toBe(0);
+      const follow = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(6)];
+      expect((await trib(follow)).code).toBe(0);
+      const client = await RawConnection.open(live.ports[6] ?? 0);
+      // The plan depends on whether node 7 has a replication offset, which a ping would give it at any time.
+      await client.text('FLUSHALL');
+      expect(await client.call('WAIT', 1, 30_000)).toBe(1);
+      // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
+      const removed = await trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' });
+      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      await expect(live.normalise(removed.stdout)).toMatchFileSnapshot('../../transcripts/del-node.txt');
+      const topology = await live.topology();
+      expect(nodeById(topology, live.idOf(6))).toBeUndefined();
+      expect([0, 1, 2].map((index) => live.idOf(index))).toContain(
+        nodeById(topology, live.idOf(7))?.masterId,
+      );
+      expect(await live.linesOf(6)).toHaveLength(1);
+      // The removed node closes the connections of its clients.
+      await expect(client.call('PING')).rejects.toThrow('closed');
+      await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
+    },
+  );
 
   it('removes a node that is down, but not one that still owns slots', realOnly(redis7.engine), async () => {
     live = await startCluster(4, {

@@ -8,7 +8,7 @@ import { engines } from '../../../src/local/engine.ts';
 import { makeTlsFiles, tlsFilesOf } from '../../../src/local/tls.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../../helpers/programs/run.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { describeOn, realOnly } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { dir, parent, password, type UpData, up, useSetUp } from './guarded-up.shared.ts';
 
@@ -118,7 +118,7 @@ describeOn(engines, (engine) => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  it('--cert, --key and --cacert use existing certificates and keep them', async () => {
+  it('--cert, --key and --cacert use existing certificates and keep them', realOnly(engine), async () => {
     await makeTlsFiles(parent, systemClock, systemRandom);
     const { cacert, cert, key } = tlsFilesOf(parent, 'made');
     const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];

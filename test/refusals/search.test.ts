@@ -1,3 +1,0 @@
-import { itSearches } from './search.shared.ts';
-
-itSearches('quick');
