@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, run, trib } from '../helpers/programs/run.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { dir, first, live, parts, useServers, useSetUp } from './backup.shared.ts';
 
@@ -45,27 +45,29 @@ describeOnRedis7('trib backup', (redis7) => {
     },
   );
 
-  it('keeps nothing if slots change owners meanwhile', realOnly(redis7.engine), async () => {
-    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
-    const delayed = (microseconds: number): Promise<unknown> =>
-      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
-    await delayed(1500);
-    try {
-      const running = trib(['backup', first, join(dir, 'b')]);
-      await until(() => parts(dir).length === 3, 'three partial files');
-      // Move the slot directly, so that it moves before the backup ends even on a busy machine.
-      const [source, target] = nodes as [RawConnection, RawConnection];
-      const counts = await source.pipeline(
-        Array.from({ length: 100 }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
-      );
-      const slot = counts.indexOf(0);
-      for (const node of [target, source]) await node.text('CLUSTER', 'SETSLOT', slot, 'NODE', live.idOf(1));
-      const refused = await running;
-      expect([refused.code, refused.stderr]).toEqual([5, expect.stringContaining('Slots changed owners')]);
-      expect(readdirSync(dir)).toEqual([]);
-    } finally {
-      await delayed(0);
-      for (const node of nodes) node.close();
-    }
-  });
+  if (runsSlowTests(redis7.engine))
+    it('keeps nothing if slots change owners meanwhile', async () => {
+      const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
+      const delayed = (microseconds: number): Promise<unknown> =>
+        Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
+      await delayed(1500);
+      try {
+        const running = trib(['backup', first, join(dir, 'b')]);
+        await until(() => parts(dir).length === 3, 'three partial files');
+        // Move the slot directly, so that it moves before the backup ends even on a busy machine.
+        const [source, target] = nodes as [RawConnection, RawConnection];
+        const counts = await source.pipeline(
+          Array.from({ length: 100 }, (_, slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
+        );
+        const slot = counts.indexOf(0);
+        for (const node of [target, source])
+          await node.text('CLUSTER', 'SETSLOT', slot, 'NODE', live.idOf(1));
+        const refused = await running;
+        expect([refused.code, refused.stderr]).toEqual([5, expect.stringContaining('Slots changed owners')]);
+        expect(readdirSync(dir)).toEqual([]);
+      } finally {
+        await delayed(0);
+        for (const node of nodes) node.close();
+      }
+    });
 });

@@ -4,7 +4,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { watchUntil } from '../helpers/programs/watch-lines.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
-import { describeOn, realOnly } from '../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
 
 /** Three keys in slots of the first master. */
 const keys = Array.from({ length: 1000 }, (_, index) => `key:${index}`)
@@ -61,16 +61,17 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
       }
     });
 
-    it('trib watch shows the hottest slots', realOnly(engine), async () => {
-      const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
-      try {
-        const hottest = (line: string | undefined) => JSON.parse(line ?? '{}').hotSlots;
-        const { lines } = await watchUntil([first, '--json'], (seen) => hottest(seen.at(-1)) !== null);
-        expect(hottest(lines.at(-1))[0]).toMatchObject({ slot: slots[0] });
-      } finally {
-        await stop();
-      }
-    });
+    if (runsSlowTests(engine))
+      it('trib watch shows the hottest slots', async () => {
+        const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
+        try {
+          const hottest = (line: string | undefined) => JSON.parse(line ?? '{}').hotSlots;
+          const { lines } = await watchUntil([first, '--json'], (seen) => hottest(seen.at(-1)) !== null);
+          expect(hottest(lines.at(-1))[0]).toMatchObject({ slot: slots[0] });
+        } finally {
+          await stop();
+        }
+      });
 
     it.each(['cpu', 'network'])('--by %s distributes three hot slots over three masters', async (by) => {
       const stop = await startWriting(live.ports[0] ?? 0, keys);

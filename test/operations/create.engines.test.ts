@@ -7,7 +7,7 @@ import { systemRandom } from '../../src/core/random.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startServers } from '../helpers/servers/servers.ts';
 
 let live: LiveCluster | undefined;
@@ -127,10 +127,8 @@ describeOnRedis7('trib create', (redis7) => {
     ]);
   });
 
-  it(
-    'names nodes that cannot connect to a bus port, and the command to continue',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('names nodes that cannot connect to a bus port, and the command to continue', async () => {
       const cluster = await alone(3, [['cluster-announce-bus-port', '1']]);
       const failed = await trib(['create', ...cluster.addresses, '--yes', '--join-timeout', '1500']);
       expect(failed.code).toBe(6);
@@ -147,8 +145,7 @@ describeOnRedis7('trib create', (redis7) => {
       ]);
       const done = await trib(['resume', first, '--yes']);
       expect([done.code, done.stderr]).toEqual([2, expect.stringContaining('There is nothing to resume.')]);
-    },
-  );
+    });
 
   it('uses the given addresses and warns if the announced ones are unreachable', async () => {
     const cluster = await alone(3);

@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { fixWithoutMaster, get, on, tags } from './fix.shared.ts';
 
 let live: LiveCluster | undefined;
@@ -41,10 +41,8 @@ async function breakSlots(cluster: LiveCluster): Promise<void> {
 }
 
 describeOnRedis7('trib fix', (redis7) => {
-  it(
-    'repairs slots and lists conflicting keys; --replace keeps the served value',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('repairs slots and lists conflicting keys; --replace keeps the served value', async () => {
       live = await startCluster(3, redis7);
       const seed = live.addresses[0] ?? '';
       await breakSlots(live);
@@ -93,12 +91,9 @@ describeOnRedis7('trib fix', (redis7) => {
 
       const idle = await trib(['fix', seed]);
       expect([idle.code, idle.stdout.includes('Plan:')]).toEqual([0, false]);
-    },
-  );
-  it(
-    '--big-keys skip leaves a misplaced big key; by default it moves to its owner',
-    realOnly(redis7.engine),
-    async () => {
+    });
+  if (runsSlowTests(redis7.engine))
+    it('--big-keys skip leaves a misplaced big key; by default it moves to its owner', async () => {
       live = await startCluster(3, redis7);
       const seed = live.addresses[0] ?? '';
       const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
@@ -129,8 +124,7 @@ describeOnRedis7('trib fix', (redis7) => {
       const fixed = await trib(words);
       expect([fixed.code, fixed.stderr]).toEqual([0, '']);
       expect(await get(live, large)).toHaveLength(100_000);
-    },
-  );
+    });
 
   it('refuses while a master is down, except with --fix-with-unreachable-masters', async () => {
     live = await startCluster(3, redis7);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import {
   driftMs,
   first,
@@ -45,10 +45,8 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await source.client.text('DBSIZE')).toBe('0');
   });
 
-  it(
-    '--copy keeps the keys on the source; the next run skips identical keys',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('--copy keeps the keys on the source; the next run skips identical keys', async () => {
       const expected = await load();
       const copied = JSON.parse((await trib(['import', first, ...from, '--copy', '--yes', '--json'])).stdout);
       expect(copied).toMatchObject({
@@ -65,8 +63,7 @@ describeOnRedis7('trib import', (redis7) => {
       expect(moved).toMatchObject({ ok: true, keys: { written: 0, already: keyCount } });
       expect(await source.client.text('DBSIZE')).toBe('0');
       expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
-    },
-  );
+    });
 
   it('follows slots that move during the import', async () => {
     await source.client.text('DEBUG', 'POPULATE', 20_000, 'key', 100);
@@ -77,24 +74,23 @@ describeOnRedis7('trib import', (redis7) => {
     expect((await trib(['check', first])).code).toBe(0);
   });
 
-  it.each<[string, string[]]>([
-    ['with --copy', ['--copy']],
-    ['without --copy', []],
-  ])('trib resume continues after kill -9 %s', realOnly(redis7.engine), async (_, more) => {
-    await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
-    const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
-    await signalled(words, 'SIGKILL', someThere);
-    expect(await keysThere()).toBeLessThan(30_000);
-    const resumed = await trib(['resume', first, '--yes', '--json']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-    expect(await keysThere()).toBe(30_000);
-    expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '30000' : '0');
-  });
+  if (runsSlowTests(redis7.engine))
+    it.each<[string, string[]]>([
+      ['with --copy', ['--copy']],
+      ['without --copy', []],
+    ])('trib resume continues after kill -9 %s', async (_, more) => {
+      await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
+      const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
+      await signalled(words, 'SIGKILL', someThere);
+      expect(await keysThere()).toBeLessThan(30_000);
+      const resumed = await trib(['resume', first, '--yes', '--json']);
+      expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+      expect(await keysThere()).toBe(30_000);
+      expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '30000' : '0');
+    });
 
-  it(
-    'SIGINT finishes the keys in progress and prints the command to continue',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
       await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
       const ended = await signalled(
         ['import', first, ...from, '--yes', '--pipeline', '20'],
@@ -106,31 +102,31 @@ describeOnRedis7('trib import', (redis7) => {
       const words = wordsToContinue(ended);
       expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
       expect(await keysThere()).toBe(30_000);
-    },
-  );
+    });
 
-  it('reports a source that cannot connect to the masters', realOnly(redis7.engine), async () => {
-    const cut = await scriptedServer(([name = '']) => {
-      switch (name.toUpperCase()) {
-        case 'INFO':
-          return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
-        case 'SCAN':
-          return '*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n';
-        case 'MIGRATE':
-          return '-IOERR error or timeout reading to target instance\r\n';
-        default:
-          return '-ERR unknown command\r\n';
+  if (runsSlowTests(redis7.engine))
+    it('reports a source that cannot connect to the masters', async () => {
+      const cut = await scriptedServer(([name = '']) => {
+        switch (name.toUpperCase()) {
+          case 'INFO':
+            return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
+          case 'SCAN':
+            return '*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n';
+          case 'MIGRATE':
+            return '-IOERR error or timeout reading to target instance\r\n';
+          default:
+            return '-ERR unknown command\r\n';
+        }
+      });
+      try {
+        const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
+        expect(refused.code).toBe(6);
+        expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
+        expect(refused.stderr).toContain('The source must reach the masters');
+      } finally {
+        await cut.stop();
       }
     });
-    try {
-      const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
-      expect(refused.code).toBe(6);
-      expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
-      expect(refused.stderr).toContain('The source must reach the masters');
-    } finally {
-      await cut.stop();
-    }
-  });
 });
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;

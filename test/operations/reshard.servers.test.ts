@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
 
 const planned = (text: string): string[] => text.split('\n').filter((line) => /^ {4}Moving slot/.test(line));
@@ -32,58 +32,56 @@ describeOnRedis7('trib reshard', (redis7) => {
     expect(planned(ours.stdout)).toEqual(planned(theirs.stdout));
   });
 
-  it.each(['SIGINT', 'SIGTERM'] as const)(
-    '%s finishes the slots in progress and prints the command to continue',
-    realOnly(redis7.engine),
-    async (signal) => {
-      const before = await countsOf();
-      const ended = await interrupted(
-        [
+  if (runsSlowTests(redis7.engine))
+    it.each(['SIGINT', 'SIGTERM'] as const)(
+      '%s finishes the slots in progress and prints the command to continue',
+      async (signal) => {
+        const before = await countsOf();
+        const ended = await interrupted(
+          [
+            'reshard',
+            first,
+            '--from',
+            live.idOf(1),
+            '--to',
+            live.idOf(0),
+            '--slots',
+            '3000',
+            '--yes',
+            '--pipeline',
+            '1',
+          ],
+          signal,
+        );
+        expect(ended.code).toBe(signal === 'SIGINT' ? 130 : 143);
+        const moved = Number(/Stopped: (\d+) slots moved, (\d+) left\./.exec(ended.stderr)?.[1]);
+        const after = await countsOf();
+        expect(after[0]).toBe((before[0] ?? 0) + moved);
+        expect(moved).toBeLessThan(3000);
+        await expectAllWell();
+        const words = wordsToContinue(ended);
+        expect(words.join(' ')).toMatch(/^resume 127\.0\.0\.1:\d+ --yes$/);
+        const rest = await trib(words);
+        expect([rest.code, rest.stderr]).toEqual([0, '']);
+        expect((await countsOf())[0]).toBe((before[0] ?? 0) + 3000);
+        await expectAllWell();
+        const back = await trib([
           'reshard',
           first,
           '--from',
-          live.idOf(1),
-          '--to',
           live.idOf(0),
+          '--to',
+          live.idOf(1),
           '--slots',
           '3000',
           '--yes',
-          '--pipeline',
-          '1',
-        ],
-        signal,
-      );
-      expect(ended.code).toBe(signal === 'SIGINT' ? 130 : 143);
-      const moved = Number(/Stopped: (\d+) slots moved, (\d+) left\./.exec(ended.stderr)?.[1]);
-      const after = await countsOf();
-      expect(after[0]).toBe((before[0] ?? 0) + moved);
-      expect(moved).toBeLessThan(3000);
-      await expectAllWell();
-      const words = wordsToContinue(ended);
-      expect(words.join(' ')).toMatch(/^resume 127\.0\.0\.1:\d+ --yes$/);
-      const rest = await trib(words);
-      expect([rest.code, rest.stderr]).toEqual([0, '']);
-      expect((await countsOf())[0]).toBe((before[0] ?? 0) + 3000);
-      await expectAllWell();
-      const back = await trib([
-        'reshard',
-        first,
-        '--from',
-        live.idOf(0),
-        '--to',
-        live.idOf(1),
-        '--slots',
-        '3000',
-        '--yes',
-      ]);
-      expect(back.code).toBe(0);
-    },
-  );
+        ]);
+        expect(back.code).toBe(0);
+      },
+    );
 
-  it(
-    'trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('trib apply finishes the saved plan after kill -9, and refuses it when it no longer fits', async () => {
       const file = join(live.dir, 'plan.json');
       const before = await countsOf();
       const killed = await interrupted(
@@ -133,29 +131,29 @@ describeOnRedis7('trib reshard', (redis7) => {
         expect.stringContaining('The plan no longer fits the cluster'),
       ]);
       expect(await countsOf()).toEqual(now);
-    },
-  );
+    });
 
-  it('trib resume finishes the plan after kill -9', realOnly(redis7.engine), async () => {
-    const before = await countsOf();
-    const words = [
-      'reshard',
-      first,
-      '--from',
-      live.idOf(2),
-      '--to',
-      live.idOf(3),
-      '--slots',
-      '2000',
-      '--yes',
-    ];
-    await interrupted([...words, '--pipeline', '1'], 'SIGKILL');
-    const rest = await trib(['resume', first, '--yes', '--json']);
-    expect([rest.code, rest.stderr]).toEqual([0, '']);
-    expect(JSON.parse(rest.stdout)).toMatchObject({ ok: true, operation: 'reshard', outcome: 'done' });
-    expect((await countsOf())[3]).toBe((before[3] ?? 0) + 2000);
-    await expectAllWell();
-  });
+  if (runsSlowTests(redis7.engine))
+    it('trib resume finishes the plan after kill -9', async () => {
+      const before = await countsOf();
+      const words = [
+        'reshard',
+        first,
+        '--from',
+        live.idOf(2),
+        '--to',
+        live.idOf(3),
+        '--slots',
+        '2000',
+        '--yes',
+      ];
+      await interrupted([...words, '--pipeline', '1'], 'SIGKILL');
+      const rest = await trib(['resume', first, '--yes', '--json']);
+      expect([rest.code, rest.stderr]).toEqual([0, '']);
+      expect(JSON.parse(rest.stdout)).toMatchObject({ ok: true, operation: 'reshard', outcome: 'done' });
+      expect((await countsOf())[3]).toBe((before[3] ?? 0) + 2000);
+      await expectAllWell();
+    });
 
   it('moves slots back right after redis-cli has moved them, without losing a key', async () => {
     const [from, to] = [live.idOf(1), live.idOf(2)];

@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7, realOnly, type TestEngine } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests, type TestEngine } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { dir, first, keysThere, live, saveTo, useSetUp } from './restore.shared.ts';
 
@@ -25,30 +25,28 @@ describeOnRedis7('trib restore', (redis7) => {
     expect((await trib(['check', first])).code).toBe(0);
   });
 
-  it(
-    'SIGINT finishes the keys in progress and prints the command to continue',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
       await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
       const ended = await signalled(['restore', dir, first, '--yes'], 'SIGINT', someThere);
       expect([ended.code, await keysThere()]).toEqual([130, expect.toSatisfy((count) => count < 150_000)]);
       const words = wordsToContinue(ended);
       expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
       expect(await keysThere()).toBe(150_000);
-    },
-  );
+    });
 
-  it('trib resume continues after kill -9', realOnly(redis7.engine), async () => {
-    await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
-    await signalled(['restore', dir, first, '--yes'], 'SIGKILL', someThere);
-    expect(await keysThere()).toBeLessThan(150_000);
-    const resumed = await trib(['resume', first, '--yes', '--json']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-    const { keys } = JSON.parse(resumed.stdout);
-    expect(keys.already).toBeGreaterThan(1000);
-    expect(keys.already + keys.written).toBe(150_000);
-    expect(await keysThere()).toBe(150_000);
-  });
+  if (runsSlowTests(redis7.engine))
+    it('trib resume continues after kill -9', async () => {
+      await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
+      await signalled(['restore', dir, first, '--yes'], 'SIGKILL', someThere);
+      expect(await keysThere()).toBeLessThan(150_000);
+      const resumed = await trib(['resume', first, '--yes', '--json']);
+      expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+      const { keys } = JSON.parse(resumed.stdout);
+      expect(keys.already).toBeGreaterThan(1000);
+      expect(keys.already + keys.written).toBe(150_000);
+      expect(await keysThere()).toBe(150_000);
+    });
 });
 
 /** Creates an RDB file. */

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, renameSync, symlinkSync, writeFileSync } from '
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { bringBack, dir, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
 
 describeOnRedis7('trib resume', (redis7) => {
@@ -17,10 +17,8 @@ describeOnRedis7('trib resume', (redis7) => {
     await bringBack();
   });
 
-  it(
-    'lists several plans in a script, with their start and what is left',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('lists several plans in a script, with their start and what is left', async () => {
       mkdirSync(join(dir, 'trib'));
       const nobody = 999_999_999;
       for (const from of [0, 2]) {
@@ -49,18 +47,15 @@ describeOnRedis7('trib resume', (redis7) => {
       const forgotten = await run('resume', seed, '--forget', '--json');
       expect([forgotten.code, JSON.parse(forgotten.stdout)]).toEqual([0, { ok: true, deleted: ['reshard'] }]);
       expect(plans()).toEqual([]);
-    },
-  );
+    });
 
-  it.each<[string, (place: string) => string | undefined]>([
-    ['a file', (place) => void writeFileSync(place, '')],
-    ['a loop of links', (place) => void symlinkSync(place, place)],
-    ['a broken link', (place) => void symlinkSync(`${place}-gone`, place)],
-    ['a folder of the system', () => '/proc/self'],
-  ])(
-    '%s as home: warns before the first change that the plan cannot be saved',
-    realOnly(redis7.engine),
-    async (_, make) => {
+  if (runsSlowTests(redis7.engine))
+    it.each<[string, (place: string) => string | undefined]>([
+      ['a file', (place) => void writeFileSync(place, '')],
+      ['a loop of links', (place) => void symlinkSync(place, place)],
+      ['a broken link', (place) => void symlinkSync(`${place}-gone`, place)],
+      ['a folder of the system', () => '/proc/self'],
+    ])('%s as home: warns before the first change that the plan cannot be saved', async (_, make) => {
       const home = make(join(dir, 'home')) ?? join(dir, 'home');
       const env = { XDG_STATE_HOME: '', HOME: home };
       const moved = await trib(reshardWords(0, 1, 2), { env, timeoutMs: 30_000 });
@@ -69,8 +64,7 @@ describeOnRedis7('trib resume', (redis7) => {
         expect.stringMatching(/Cannot save the plan in .*--plan FILE[\s\S]*Moving slot/),
       ]);
       expect((await run(...reshardWords(1, 0, 2))).code).toBe(0);
-    },
-  );
+    });
 
   it('works with line breaks in the path of the home folder, and leaves no partial files', async () => {
     const home = join(dir, 'a\nb');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { redisCli } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
-import { describeOnRedis7, realOnly } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { bringBack, dir, live, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
 
@@ -28,29 +28,28 @@ describeOnRedis7('trib resume', (redis7) => {
     expect((await redisCli(words)).code).toBe(0);
   };
 
-  it('removes plans that are done or replaced by a newer one', realOnly(redis7.engine), async () => {
-    await interrupt(0, 1, 150);
-    const [first] = plans();
-    // The same command again moves the remaining slots and more.
-    await interrupt(0, 1, 150);
-    expect(plans()).toHaveLength(1);
-    expect(plans()).not.toContain(first);
-    await moveWithRedisCli(0, 1, 150);
-    const nothing = await run('resume', seed, '--yes');
-    expect([nothing.code, nothing.stderr]).toEqual([
-      2,
-      expect.stringMatching(
-        /^There is nothing to resume\.\nRemoved a plan that is already done: reshard, started /,
-      ),
-    ]);
-    expect(plans()).toEqual([]);
-    await bringBack();
-  });
+  if (runsSlowTests(redis7.engine))
+    it('removes plans that are done or replaced by a newer one', async () => {
+      await interrupt(0, 1, 150);
+      const [first] = plans();
+      // The same command again moves the remaining slots and more.
+      await interrupt(0, 1, 150);
+      expect(plans()).toHaveLength(1);
+      expect(plans()).not.toContain(first);
+      await moveWithRedisCli(0, 1, 150);
+      const nothing = await run('resume', seed, '--yes');
+      expect([nothing.code, nothing.stderr]).toEqual([
+        2,
+        expect.stringMatching(
+          /^There is nothing to resume\.\nRemoved a plan that is already done: reshard, started /,
+        ),
+      ]);
+      expect(plans()).toEqual([]);
+      await bringBack();
+    });
 
-  it(
-    '--yes refuses an old plan, and one after which other slots have moved',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('--yes refuses an old plan, and one after which other slots have moved', async () => {
       await interrupt(0, 1, 100);
       const [name = ''] = plans();
       const old = name.replace(/^\d{4}/, (year) => String(Number(year) - 1));
@@ -73,6 +72,5 @@ describeOnRedis7('trib resume', (redis7) => {
       const applied = await run(...command.split(' '));
       expect([applied.code, applied.stderr, plans()]).toEqual([0, '', []]);
       await bringBack();
-    },
-  );
+    });
 });

@@ -99,6 +99,11 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
     ]);
   });
 
+  it('apply --dry-run prints its plan once', async () => {
+    const { code, stdout } = await trib(['apply', turned, '--dry-run']);
+    expect([code, stdout.match(/Plan:/g)]).toEqual([0, ['Plan:']]);
+  });
+
   // These build on each other, and take too long for npm test.
   if (redis7.engine === 'redis-server') {
     it('apply makes all kinds of changes under traffic without losing a key', async () => {

@@ -2,7 +2,7 @@ import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
-import { describeOn, realOnly } from '../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
 import { textAt } from './unfit-servers.shared.ts';
 
@@ -13,10 +13,8 @@ afterEach(async () => {
 });
 
 describeOn(['bundled', 'redis-server'], (engine) => {
-  it(
-    'create and add-node refuse nodes with the same nodes.conf and show the cure',
-    realOnly(engine),
-    async () => {
+  if (runsSlowTests(engine))
+    it('create and add-node refuse nodes with the same nodes.conf and show the cure', async () => {
       servers = await startServers(Array(5).fill(engine));
       const { dirOf } = servers;
       const addresses = await servers.restartElsewhere(() =>
@@ -43,6 +41,5 @@ describeOn(['bundled', 'redis-server'], (engine) => {
       const known = await trib(['add-node', clone, b]);
       expect([known.code, known.stderr]).toEqual([5, expect.stringContaining('is already in this cluster')]);
       expect((await trib(['add-node', d, b])).code).toBe(0);
-    },
-  );
+    });
 });

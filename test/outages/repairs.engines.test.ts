@@ -6,7 +6,7 @@ import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from 
 import { backup } from '../../src/operations/backup/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { byDefault, describeOn, on, realOnly } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, on, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { filled, keys, killAll, run, served } from './repairs.shared.ts';
 
@@ -30,17 +30,18 @@ async function detach(replica: TestNode): Promise<void> {
 }
 
 describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
-  it('the advised command replaces all masters by their replicas', realOnly(engine), async () => {
-    const { cluster, replica } = await filled({ replicas: 1, ...on(engine) });
-    await killAll(cluster, cluster.masters);
-    const { stdout } = await trib(['check', replica.address]);
-    expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
-    const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
-    const late = await trib(['failover', replica.address, replica.address, '--takeover']);
-    expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
-    expect(await served(cluster)).toEqual(keys);
-  });
+  if (runsSlowTests(engine))
+    it('the advised command replaces all masters by their replicas', async () => {
+      const { cluster, replica } = await filled({ replicas: 1, ...on(engine) });
+      await killAll(cluster, cluster.masters);
+      const { stdout } = await trib(['check', replica.address]);
+      expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
+      const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
+      expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+      const late = await trib(['failover', replica.address, replica.address, '--takeover']);
+      expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
+      expect(await served(cluster)).toEqual(keys);
+    });
 
   it('fix takes back a master that lost its nodes.conf', async () => {
     const { cluster, master, other } = await filled(on(engine));
@@ -105,17 +106,18 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     ]);
   });
 
-  it('check names a missing ACL user, a refused login and maxclients', realOnly(engine), async () => {
-    const { master, other } = await filled(on(engine));
-    await master.call('ACL', 'SETUSER', 'shop', 'on', '>secret');
-    expect((await untilFound([other], 'ACL user shop: missing')).nodes).toHaveLength(2);
-    await master.call('CONFIG', 'SET', 'requirepass', 'secret');
-    const denied = await trib(['check', other.address]);
-    expect([denied.code, denied.stdout]).toEqual([4, expect.stringContaining('refuses the login')]);
-    await master.call('CONFIG', 'SET', 'requirepass', '');
-    await master.call('CONFIG', 'SET', 'maxclients', 1);
-    await expect(run(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
-      'has reached maxclients',
-    );
-  });
+  if (runsSlowTests(engine))
+    it('check names a missing ACL user, a refused login and maxclients', async () => {
+      const { master, other } = await filled(on(engine));
+      await master.call('ACL', 'SETUSER', 'shop', 'on', '>secret');
+      expect((await untilFound([other], 'ACL user shop: missing')).nodes).toHaveLength(2);
+      await master.call('CONFIG', 'SET', 'requirepass', 'secret');
+      const denied = await trib(['check', other.address]);
+      expect([denied.code, denied.stdout]).toEqual([4, expect.stringContaining('refuses the login')]);
+      await master.call('CONFIG', 'SET', 'requirepass', '');
+      await master.call('CONFIG', 'SET', 'maxclients', 1);
+      await expect(run(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
+        'has reached maxclients',
+      );
+    });
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hasTurn, needs, realOnly } from '../helpers/servers/engines.ts';
+import { hasTurn, needs, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { contentsOf } from './contents.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
@@ -17,37 +17,37 @@ const pairs: readonly Engines[] = [
 for (const engines of pairs) {
   const isServer = engines[0] === 'redis-6.2';
   const title = `${isServer ? 'a single' : 'three shards of'} ${engines[0]} to five of ${engines[1]}`;
-  const options = (turn: number) => ({
-    ...needs(...engines),
-    skip: realOnly(engines[0]).skip || !hasTurn(engines[0], turn, ['redis-8.8', 'valkey-9']),
-  });
+  const runs = (turn: number) =>
+    runsSlowTests(engines[0]) && hasTurn(engines[0], turn, ['redis-8.8', 'valkey-9']);
 
-  it(`moves ${title} under writes, and loses none (seed ${seed})`, options(1), async () => {
-    const target = { masters: 5 };
-    await using scene = await (isServer
-      ? fromServer(engines, [], target)
-      : fromCluster(engines, { replicas: 1 }, target));
-    using writers = new Writers(scene.sourceNodes, seed);
-    await writers.start(3600);
-    await scene.follow();
-    await writers.untilMore(engines[0] === 'bundled' ? 500 : 1500);
-    await scene.stopFollowing();
-    expect(await scene.sync({ until: 'cutover' })).toMatchObject({ isContinued: true });
-    // On Redis 6.2, the writes that were waiting keep waiting.
-    if (!isServer) await until(() => writers.refused > 0, 'the source to refuse a write');
-    await writers.stop();
+  if (runs(1))
+    it(`moves ${title} under writes, and loses none (seed ${seed})`, needs(...engines), async () => {
+      const target = { masters: 5 };
+      await using scene = await (isServer
+        ? fromServer(engines, [], target)
+        : fromCluster(engines, { replicas: 1 }, target));
+      using writers = new Writers(scene.sourceNodes, seed);
+      await writers.start(3600);
+      await scene.follow();
+      await writers.untilMore(engines[0] === 'bundled' ? 500 : 1500);
+      await scene.stopFollowing();
+      expect(await scene.sync({ until: 'cutover' })).toMatchObject({ isContinued: true });
+      // On Redis 6.2, the writes that were waiting keep waiting.
+      if (!isServer) await until(() => writers.refused > 0, 'the source to refuse a write');
+      await writers.stop();
 
-    expect(await scene.differences()).toEqual([]);
-    const contents = await contentsOf(scene.target.nodes);
-    expect(writers.acknowledged.length).toBeGreaterThan(10);
-    expect(writers.acknowledged.filter((key) => !contents.has(`0 ${key}`))).toEqual([]);
-    expect(await scene.verify()).toMatchObject({ differences: [], changing: [] });
-    expect(scene.notes.join()).not.toMatch(/again|SCAN/);
-  });
+      expect(await scene.differences()).toEqual([]);
+      const contents = await contentsOf(scene.target.nodes);
+      expect(writers.acknowledged.length).toBeGreaterThan(10);
+      expect(writers.acknowledged.filter((key) => !contents.has(`0 ${key}`))).toEqual([]);
+      expect(await scene.verify()).toMatchObject({ differences: [], changing: [] });
+      expect(scene.notes.join()).not.toMatch(/again|SCAN/);
+    });
 
   if (isServer) continue;
-  it(`moves ${title} through faults (seed ${seed})`, options(0), async () => {
-    const { violations, log } = await searchSync(seed, engines);
-    expect(violations, log.join('\n')).toEqual([]);
-  });
+  if (runs(0))
+    it(`moves ${title} through faults (seed ${seed})`, needs(...engines), async () => {
+      const { violations, log } = await searchSync(seed, engines);
+      expect(violations, log.join('\n')).toEqual([]);
+    });
 }

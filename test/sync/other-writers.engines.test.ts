@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import type { TestNode } from '../../src/testing/index.ts';
 import { KeySender } from '../../src/transfer/write/key-sender.ts';
-import { describeOn, realOnly } from '../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
 import { type Engines, fromServer, handOver, moveSlots } from './scene.ts';
 
 const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
@@ -9,10 +9,8 @@ const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
 describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
   const engines: Engines = [engine, engine];
 
-  it(
-    'continues through failovers and reshards of an untouched target, and then finds one write',
-    realOnly(engine),
-    async () => {
+  if (runsSlowTests(engine))
+    it('continues through failovers and reshards of an untouched target, and then finds one write', async () => {
       await using scene = await fromServer(engines, [], { masters: 2, replicas: 1 });
       const change = async (value: string): Promise<void> => {
         await scene.fill(50, value);
@@ -43,8 +41,7 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
       await change('fifth');
       await scene.to.call('HSET', 'hash', 'field', 'own');
       await expect(scene.sync()).rejects.toThrow(/would overwrite 1 key:\n {4}- hash$/);
-    },
-  );
+    });
 
   it('stops following when another client writes to a copy, but not to another key', async () => {
     await using scene = await fromServer(engines);

@@ -6,7 +6,7 @@ import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
 import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { inTier, realOnly, titleOf } from '../helpers/servers/engines.ts';
+import { inTier, runsSlowTests, titleOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import {
   clusterOn,
@@ -31,19 +31,20 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
   const engines: Engines = [engine, engine];
 
   describe(`on ${titleOf(engine)}`, sideBySide(engines), () => {
-    it('follows writes to several databases', realOnly(engine), async () => {
-      await using scene = await fromServer(engines, [], { config: { 'cluster-databases': '4' } });
-      await scene.sync({ stateDir: undefined });
-      // The stream has selected the database before the next sync joins it.
-      await scene.from.call('SELECT', 2);
-      await scene.fill(10);
-      await scene.follow();
-      for (const line of ['SET key:0 x', 'MOVE key:1 1', 'COPY key:2 other DB 3'])
-        await scene.from.call(...line.split(' '));
-      expect(await scene.differences()).toEqual([]);
-      await scene.from.call('SWAPDB', 0, 2);
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runsSlowTests(engine))
+      it('follows writes to several databases', async () => {
+        await using scene = await fromServer(engines, [], { config: { 'cluster-databases': '4' } });
+        await scene.sync({ stateDir: undefined });
+        // The stream has selected the database before the next sync joins it.
+        await scene.from.call('SELECT', 2);
+        await scene.fill(10);
+        await scene.follow();
+        for (const line of ['SET key:0 x', 'MOVE key:1 1', 'COPY key:2 other DB 3'])
+          await scene.from.call(...line.split(' '));
+        expect(await scene.differences()).toEqual([]);
+        await scene.from.call('SWAPDB', 0, 2);
+        expect(await scene.differences()).toEqual([]);
+      });
 
     it('follows functions, and keeps those of the target unless the user decides', async () => {
       await using scene = await fromServer(engines);
@@ -56,84 +57,91 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
       expect(await scene.differences()).toEqual([]);
     });
 
-    it('follows a master that the source gains, and one that it loses', realOnly(engine), async () => {
-      const source = await clusterOn(engine, { spares: 1 });
-      await using scene = new Scene(source, [...source.nodes, ...source.spares], await clusterOn(engine));
-      const [first, spare] = [source.masters[0], source.spares[0]] as [TestNode, TestNode];
-      await scene.fill(200);
-      await scene.follow();
-      for await (const _ of addNode({
-        seeds: source.addresses,
-        newNode: spare,
-        request: () => ({ as: 'master', masterId: undefined }),
-      }));
-      await moveSlots(first, spare, 5461, 'auto');
-      await scene.fill(100, 'second');
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runsSlowTests(engine))
+      it('follows a master that the source gains, and one that it loses', async () => {
+        const source = await clusterOn(engine, { spares: 1 });
+        await using scene = new Scene(source, [...source.nodes, ...source.spares], await clusterOn(engine));
+        const [first, spare] = [source.masters[0], source.spares[0]] as [TestNode, TestNode];
+        await scene.fill(200);
+        await scene.follow();
+        for await (const _ of addNode({
+          seeds: source.addresses,
+          newNode: spare,
+          request: () => ({ as: 'master', masterId: undefined }),
+        }));
+        await moveSlots(first, spare, 5461, 'auto');
+        await scene.fill(100, 'second');
+        expect(await scene.differences()).toEqual([]);
+      });
 
-    it('repeats the writes of a large key instead of copying it', realOnly(engine), async () => {
-      await using scene = await fromServer(engines);
-      await scene.follow();
-      await scene.from.call(
-        'RPUSH',
-        'queue',
-        ...Array.from({ length: 5000 }, (_, index) => `job number ${index}`),
-      );
-      await scene.caughtUp();
-      for (const line of [
-        'LPUSH queue a',
-        'EXPIRE queue 9000',
-        'LMOVE queue busy RIGHT LEFT',
-        'LREM queue 1 a',
-      ])
-        await scene.from.call(...line.split(' '));
-      expect(await scene.differences()).toEqual([]);
-      expect(scene.written).toBe(2);
-      await scene.from.call('LMOVE', 'busy', 'queue', 'LEFT', 'LEFT');
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runsSlowTests(engine))
+      it('repeats the writes of a large key instead of copying it', async () => {
+        await using scene = await fromServer(engines);
+        await scene.follow();
+        await scene.from.call(
+          'RPUSH',
+          'queue',
+          ...Array.from({ length: 5000 }, (_, index) => `job number ${index}`),
+        );
+        await scene.caughtUp();
+        for (const line of [
+          'LPUSH queue a',
+          'EXPIRE queue 9000',
+          'LMOVE queue busy RIGHT LEFT',
+          'LREM queue 1 a',
+        ])
+          await scene.from.call(...line.split(' '));
+        expect(await scene.differences()).toEqual([]);
+        expect(scene.written).toBe(2);
+        await scene.from.call('LMOVE', 'busy', 'queue', 'LEFT', 'LEFT');
+        expect(await scene.differences()).toEqual([]);
+      });
 
-    it('reads from replicas, and does not count for WAIT', realOnly(engine), async () => {
-      await using scene = await fromCluster(engines, { masters: 1, replicas: 1 });
-      const [master, replica] = scene.source.nodes as [TestNode, TestNode];
-      await scene.fill(1100);
-      await scene.source.ready();
-      await scene.follow();
-      expect([await infoOf(master, 'cmdstat_dump'), await infoOf(master, 'cmdstat_sync')]).toEqual(['', '']);
-      await replica.kill();
-      await until(
-        async () => /port=0,state=online/.test(await infoOf(master, 'slave0')),
-        'the link to the master',
-      );
-      await scene.from.call('SET', 'key:1', 'second');
-      expect(await scene.differences()).toEqual([]);
-      expect(await scene.from.call('WAIT', 1, 1100)).toBe(0);
-      expect(await master.call('CLUSTER', 'SETSLOT', 0, 'STABLE')).toBe('OK');
-    });
+    if (runsSlowTests(engine))
+      it('reads from replicas, and does not count for WAIT', async () => {
+        await using scene = await fromCluster(engines, { masters: 1, replicas: 1 });
+        const [master, replica] = scene.source.nodes as [TestNode, TestNode];
+        await scene.fill(1100);
+        await scene.source.ready();
+        await scene.follow();
+        expect([await infoOf(master, 'cmdstat_dump'), await infoOf(master, 'cmdstat_sync')]).toEqual([
+          '',
+          '',
+        ]);
+        await replica.kill();
+        await until(
+          async () => /port=0,state=online/.test(await infoOf(master, 'slave0')),
+          'the link to the master',
+        );
+        await scene.from.call('SET', 'key:1', 'second');
+        expect(await scene.differences()).toEqual([]);
+        expect(await scene.from.call('WAIT', 1, 1100)).toBe(0);
+        expect(await master.call('CLUSTER', 'SETSLOT', 0, 'STABLE')).toBe('OK');
+      });
 
-    it('does not share a snapshot that is older than its stream', realOnly(engine), async () => {
-      await using scene = await fromServer(engines, [
-        '--repl-diskless-sync',
-        'no',
-        '--rdb-key-save-delay',
-        '1000',
-      ]);
-      await scene.fill(1500);
-      const client = new NodeClient(
-        { host: '127.0.0.1', port: scene.source.port },
-        defaultClientOptions,
-        systemClock,
-      );
-      const backup = readSnapshot(client, { clock: systemClock, silenceMs: 60_000 });
-      await until(
-        async () => (await scene.source.info('rdb_bgsave_in_progress')) === '1',
-        'the first snapshot',
-      );
-      await scene.from.call('SET', 'key:1', 'second');
-      await Promise.all([scene.sync(), backup.then(({ close }) => close())]);
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runsSlowTests(engine))
+      it('does not share a snapshot that is older than its stream', async () => {
+        await using scene = await fromServer(engines, [
+          '--repl-diskless-sync',
+          'no',
+          '--rdb-key-save-delay',
+          '1000',
+        ]);
+        await scene.fill(1500);
+        const client = new NodeClient(
+          { host: '127.0.0.1', port: scene.source.port },
+          defaultClientOptions,
+          systemClock,
+        );
+        const backup = readSnapshot(client, { clock: systemClock, silenceMs: 60_000 });
+        await until(
+          async () => (await scene.source.info('rdb_bgsave_in_progress')) === '1',
+          'the first snapshot',
+        );
+        await scene.from.call('SET', 'key:1', 'second');
+        await Promise.all([scene.sync(), backup.then(({ close }) => close())]);
+        expect(await scene.differences()).toEqual([]);
+      });
 
     it('leaves the idle times of the keys that it reads', async () => {
       await using scene = await fromServer(engines);
@@ -167,10 +175,8 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
       await expect(scene.sync({ until: 'cutover' })).rejects.toThrow('it would evict keys');
     });
 
-    it(
-      'locks the replicas of the source too, and releases all with their former settings',
-      realOnly(engine),
-      async () => {
+    if (runsSlowTests(engine))
+      it('locks the replicas of the source too, and releases all with their former settings', async () => {
         const config = { 'min-replicas-to-write': '2', 'min-replicas-max-lag': '0' };
         await using scene = await fromCluster(engines, { replicas: 1, config });
         await scene.fill(20);
@@ -183,8 +189,7 @@ for (const engine of inTier(['bundled', 'valkey-9'])) {
           for (const setting of Object.entries(config))
             expect(await node.call('CONFIG', 'GET', setting[0])).toEqual(setting);
         expect(await scene.sync()).toMatchObject({ written: 1, isContinued: true });
-      },
-    );
+      });
 
     it('releases the source if the cutover runs out of time', async () => {
       await using scene = await fromCluster(engines);

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { inTier, realOnly } from '../helpers/servers/engines.ts';
+import { inTier, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { type Engines, fromCluster, fromServer, handOver, moveSlots, sideBySide } from './scene.ts';
 
@@ -55,24 +55,25 @@ for (const engines of inTier(pairs)) {
       });
     }
 
-    it('keeps counters and lists right while the source is resharded', realOnly(engines[0]), async () => {
-      await using scene = await fromCluster(engines, { replicas: 1 });
-      const [first, second] = scene.source.masters as [TestNode, TestNode];
-      await scene.fill(500);
-      await scene.follow();
-      let isMoving = true;
-      const moving = moveSlots(first, second, 300, 'migrate')
-        .then(() => moveSlots(first, second, 3000, 'atomic'))
-        .finally(() => {
-          isMoving = false;
-        });
-      for (let index = 0; isMoving; index++) {
-        await scene.from.send('', [['INCR', `counter:${index % 99}`]]);
-        await scene.from.send('', [['RPUSH', `list:${index % 99}`, index]]);
-      }
-      await moving;
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runsSlowTests(engines[0]))
+      it('keeps counters and lists right while the source is resharded', async () => {
+        await using scene = await fromCluster(engines, { replicas: 1 });
+        const [first, second] = scene.source.masters as [TestNode, TestNode];
+        await scene.fill(500);
+        await scene.follow();
+        let isMoving = true;
+        const moving = moveSlots(first, second, 300, 'migrate')
+          .then(() => moveSlots(first, second, 3000, 'atomic'))
+          .finally(() => {
+            isMoving = false;
+          });
+        for (let index = 0; isMoving; index++) {
+          await scene.from.send('', [['INCR', `counter:${index % 99}`]]);
+          await scene.from.send('', [['RPUSH', `list:${index % 99}`, index]]);
+        }
+        await moving;
+        expect(await scene.differences()).toEqual([]);
+      });
 
     it('copies the effects of commands across slots', async () => {
       await using scene = await fromServer(engines);
@@ -113,10 +114,8 @@ for (const engines of inTier(pairs)) {
       expect(await scene.differences()).toEqual([]);
     });
 
-    it(
-      'leaves keys alone that expire on the source after the cutover, even if it runs again',
-      realOnly(engines[0]),
-      async () => {
+    if (runsSlowTests(engines[0]))
+      it('leaves keys alone that expire on the source after the cutover, even if it runs again', async () => {
         await using scene = await fromServer(engines);
         await scene.from.call('SET', 'session', 'x', 'PX', 700);
         await scene.sync({ until: 'cutover' });
@@ -129,13 +128,10 @@ for (const engines of inTier(pairs)) {
           'The cutover to this target is complete',
         );
         expect(String(await scene.to.call('GET', 'session'))).toBe('renewed');
-      },
-    );
+      });
 
-    it(
-      'copies collections that exceed one RESTORE in parts, and names such a string',
-      realOnly(engines[0]),
-      async () => {
+    if (runsSlowTests(engines[0]))
+      it('copies collections that exceed one RESTORE in parts, and names such a string', async () => {
         await using scene = await fromServer(engines, ['--rdbcompression', 'no'], {
           config: { 'proto-max-bulk-len': '1mb' },
         });
@@ -151,8 +147,7 @@ for (const engines of inTier(pairs)) {
         await scene.from.call('DEL', 'text');
         await scene.sync();
         expect(await scene.differences()).toEqual([]);
-      },
-    );
+      });
 
     it('recovers when the output buffer of the source overflows', async () => {
       await using scene = await fromServer(engines, ['--repl-backlog-size', '16kb']);

@@ -87,7 +87,7 @@ export function describeOnRedis7(title: string, tests: (redis7: Redis7) => void)
   });
 }
 
-/** Options for a slow test that shows nothing on bundled nodes that it does not show on the real servers of its block. */
-export function realOnly(engine: TestEngine): { readonly skip: boolean } {
-  return { skip: takesSamples && engine === 'bundled' };
+/** False for bundled nodes, by default. For a slow test that shows nothing on them that it does not show on real servers. */
+export function runsSlowTests(engine: TestEngine): boolean {
+  return !takesSamples || engine !== 'bundled';
 }

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
 import { type CuttableLink, cuttableLink } from '../../helpers/faults/cuttable-link.ts';
-import { needs, realOnly } from '../../helpers/servers/engines.ts';
+import { needs, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -74,40 +74,49 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'bundled'],
 ];
 
-describe.each(pairs)('%s as master, %s as replica', (masterEngine, replicaEngine) => {
-  it.each([
-    ['yes', 'disabled'],
-    ['no', 'swapdb'],
-  ])(
-    `resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`,
-    { ...needs(masterEngine, replicaEngine), ...(masterEngine === replicaEngine && realOnly(masterEngine)) },
-    async (sync, load) => {
-      const random = seededRandom(seed);
-      const master = await start(masterEngine, '--repl-backlog-size', '100mb', '--repl-diskless-sync', sync);
-      const replica = await start(replicaEngine, '--repl-diskless-load', load);
-      await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
-      const stop = startTraffic(master.client, random, anyWrite);
-      const link = await follow(replica, master);
-      // The first cuts hit the full sync.
-      for (let cut = 0; cut < 3; cut++) {
-        await sleep(random.below(60));
-        link.cut();
-      }
-      await until(() => isUp(replica), 'the link');
-      const fullSyncs = Number(await master.info('sync_full'));
-      for (let cut = 0; cut < CUTS; cut++) {
-        await sleep(random.below(80));
-        const before = link.connections;
-        link.cut();
-        await until(async () => link.connections > before && (await isUp(replica)), 'the link again');
-      }
-      expect(await stop()).toBeGreaterThan(0);
-      await expectSame(master, replica);
-      expect(Number(await master.info('sync_full'))).toBe(fullSyncs);
-      expect(Number(await master.info('sync_partial_ok'))).toBeGreaterThanOrEqual(CUTS);
-    },
-  );
-});
+describe.each(pairs.filter((pair) => pair.some(runsSlowTests)))(
+  '%s as master, %s as replica',
+  (masterEngine, replicaEngine) => {
+    it.each([
+      ['yes', 'disabled'],
+      ['no', 'swapdb'],
+    ])(
+      `resume with a partial sync (diskless-sync %s, diskless-load %s, seed ${seed})`,
+      needs(masterEngine, replicaEngine),
+      async (sync, load) => {
+        const random = seededRandom(seed);
+        const master = await start(
+          masterEngine,
+          '--repl-backlog-size',
+          '100mb',
+          '--repl-diskless-sync',
+          sync,
+        );
+        const replica = await start(replicaEngine, '--repl-diskless-load', load);
+        await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
+        const stop = startTraffic(master.client, random, anyWrite);
+        const link = await follow(replica, master);
+        // The first cuts hit the full sync.
+        for (let cut = 0; cut < 3; cut++) {
+          await sleep(random.below(60));
+          link.cut();
+        }
+        await until(() => isUp(replica), 'the link');
+        const fullSyncs = Number(await master.info('sync_full'));
+        for (let cut = 0; cut < CUTS; cut++) {
+          await sleep(random.below(80));
+          const before = link.connections;
+          link.cut();
+          await until(async () => link.connections > before && (await isUp(replica)), 'the link again');
+        }
+        expect(await stop()).toBeGreaterThan(0);
+        await expectSame(master, replica);
+        expect(Number(await master.info('sync_full'))).toBe(fullSyncs);
+        expect(Number(await master.info('sync_partial_ok'))).toBeGreaterThanOrEqual(CUTS);
+      },
+    );
+  },
+);
 
 describe.each([
   ['redis-server', 'bundled', 'redis-server'],

@@ -3,7 +3,7 @@ import { nodeById } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -25,10 +25,8 @@ async function expectToStayAway(id: string, ...others: number[]): Promise<void> 
 }
 
 describeOnRedis7('trib del-node', (redis7) => {
-  it(
-    'assigns the replicas of a removed master to other masters and prints the lines of redis-cli',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
       // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
       live = await startCluster(6, {
         ...redis7,
@@ -57,39 +55,39 @@ describeOnRedis7('trib del-node', (redis7) => {
       // The removed node closes the connections of its clients.
       await expect(client.call('PING')).rejects.toThrow('closed');
       await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
-    },
-  );
-
-  it('removes a node that is down, but not one that still owns slots', realOnly(redis7.engine), async () => {
-    live = await startCluster(4, {
-      ...redis7,
-      replicas: 0,
-      directives: [['cluster-require-full-coverage', 'no']],
     });
-    const [seed = ''] = live.addresses;
-    expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
-    await live.kill(3);
-    const removed = await trib(['del-node', seed, live.idOf(3), '--yes']);
-    expect([removed.code, removed.stderr]).toEqual([0, '']);
-    expect(removed.stdout).not.toContain('CLUSTER RESET');
-    expect(await Promise.all([0, 1, 2].map((index) => knows(index, live.idOf(3))))).toEqual([
-      false,
-      false,
-      false,
-    ]);
-    await live.kill(2);
-    // Until they flag it, its peers list each attempt to reconnect as a connection.
-    for (const peer of [0, 1])
-      await until(async () => /master,fail/.test(String(await live.linesOf(peer))), 'a failing master');
-    const before = await live.fingerprint(0);
-    const refused = await trib(['del-node', seed, live.idOf(2), '--drain', '--yes']);
-    expect([refused.code, live.normalise(refused.stderr)]).toEqual([
-      5,
-      expect.stringContaining('[ERR] Node 127.0.0.1:7003 does not answer and still owns'),
-    ]);
-    expect(refused.stderr).toContain('trib fix');
-    expect((await live.fingerprint(0)).split('\n')).toHaveLength(before.split('\n').length);
-  });
+
+  if (runsSlowTests(redis7.engine))
+    it('removes a node that is down, but not one that still owns slots', async () => {
+      live = await startCluster(4, {
+        ...redis7,
+        replicas: 0,
+        directives: [['cluster-require-full-coverage', 'no']],
+      });
+      const [seed = ''] = live.addresses;
+      expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
+      await live.kill(3);
+      const removed = await trib(['del-node', seed, live.idOf(3), '--yes']);
+      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      expect(removed.stdout).not.toContain('CLUSTER RESET');
+      expect(await Promise.all([0, 1, 2].map((index) => knows(index, live.idOf(3))))).toEqual([
+        false,
+        false,
+        false,
+      ]);
+      await live.kill(2);
+      // Until they flag it, its peers list each attempt to reconnect as a connection.
+      for (const peer of [0, 1])
+        await until(async () => /master,fail/.test(String(await live.linesOf(peer))), 'a failing master');
+      const before = await live.fingerprint(0);
+      const refused = await trib(['del-node', seed, live.idOf(2), '--drain', '--yes']);
+      expect([refused.code, live.normalise(refused.stderr)]).toEqual([
+        5,
+        expect.stringContaining('[ERR] Node 127.0.0.1:7003 does not answer and still owns'),
+      ]);
+      expect(refused.stderr).toContain('trib fix');
+      expect((await live.fingerprint(0)).split('\n')).toHaveLength(before.split('\n').length);
+    });
 
   it('refuses data loss and invalid input, and changes nothing', async () => {
     live = await startCluster(3, { ...redis7, spares: 1 });

@@ -5,7 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -36,10 +36,8 @@ async function expectToStay(port: number, ...others: number[]): Promise<void> {
 }
 
 describeOnRedis7('trib del-node', (redis7) => {
-  it(
-    '--drain moves all slots under traffic without losing a write, and reassigns the replica',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
       live = await startCluster(6, {
         ...redis7,
         replicas: 1,
@@ -65,8 +63,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       expect((await trib(['check', live.addresses[1] ?? ''])).code).toBe(0);
       // The reset has emptied the node, so it can be added again.
       expect(await live.call(0, 'DBSIZE')).toBe(0);
-    },
-  );
+    });
 });
 
 /** The tests above run on Redis 7.0. */

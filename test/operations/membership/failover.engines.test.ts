@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -58,10 +58,8 @@ describeOnRedis7('trib failover', (redis7) => {
     expect((await refusal(seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
   });
 
-  it(
-    '--takeover works without a majority, and the error of --force explains why it cannot',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('--takeover works without a majority, and the error of --force explains why it cannot', async () => {
       live = await startCluster(6, {
         ...redis7,
         replicas: 1,
@@ -96,8 +94,7 @@ describeOnRedis7('trib failover', (redis7) => {
       const removed = await trib(['del-node', seed, live.idOf(0), '--yes']);
       expect([removed.code, removed.stderr]).toEqual([0, '']);
       expect(removed.stdout).toContain('is unreachable. When it returns');
-    },
-  );
+    });
 
   it('--force promotes the replica of a dead master', async () => {
     live = await startCluster(6, {

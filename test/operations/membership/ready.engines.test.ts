@@ -8,7 +8,7 @@ import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7, isInTier, needs, realOnly } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, isInTier, needs, runsSlowTests } from '../../helpers/servers/engines.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -155,10 +155,8 @@ describeOnRedis7('trib wait', (redis7) => {
 });
 
 describeOnRedis7('trib call', (redis7) => {
-  it(
-    'does not wait for a hanging node before it calls the others, and exits 1',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
       live = await startCluster(3, redis7);
       const [seed = ''] = live.addresses;
       const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
@@ -182,6 +180,5 @@ describeOnRedis7('trib call', (redis7) => {
         expect(replied[2].reply).toContain('did not answer');
         expect(tookMs).toBeLessThan(8000);
       });
-    },
-  );
+    });
 });

@@ -5,7 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, realOnly } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -55,10 +55,8 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     ]);
   });
 
-  it(
-    'refuses a used new node, an unknown or unreachable old one, and missing arguments',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('refuses a used new node, an unknown or unreachable old one, and missing arguments', async () => {
       live = await startCluster(3, {
         ...redis7,
         spares: 1,
@@ -97,13 +95,10 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         5,
         expect.stringMatching(/--takeover|fix your cluster/),
       ]);
-    },
-  );
+    });
 
-  it(
-    'drain fills up the masters with the fewest slots, and the drained node stays a master',
-    realOnly(redis7.engine),
-    async () => {
+  if (runsSlowTests(redis7.engine))
+    it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
       live = await startCluster(8, {
         ...redis7,
         replicas: 1,
@@ -144,18 +139,18 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         2,
         expect.stringContaining('is a replica; only masters have slots'),
       ]);
-    },
-  );
+    });
 
-  it('drain reports a drained master that became a replica', realOnly(redis7.engine), async () => {
-    live = await startCluster(4, redis7);
-    await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
-    const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
-    expect([drained.code, drained.stderr]).toEqual([0, '']);
-    expect(live.normalise(drained.stdout)).toMatch(
-      /\[NOTE\] 127.0.0.1:7004 became a replica of 127.0.0.1:700\d, which took the last slot of the node/,
-    );
-  });
+  if (runsSlowTests(redis7.engine))
+    it('drain reports a drained master that became a replica', async () => {
+      live = await startCluster(4, redis7);
+      await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
+      const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
+      expect([drained.code, drained.stderr]).toEqual([0, '']);
+      expect(live.normalise(drained.stdout)).toMatch(
+        /\[NOTE\] 127.0.0.1:7004 became a replica of 127.0.0.1:700\d, which took the last slot of the node/,
+      );
+    });
 });
 
 /** The tests above run on Redis 7.0. */

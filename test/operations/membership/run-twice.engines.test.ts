@@ -5,7 +5,7 @@ import { afterEach, expect, it } from 'vitest';
 import { replicasOf, slotHolders } from '../../../src/cluster/topology.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { callOwner, type LiveCluster, startAlone, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOn, realOnly } from '../../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { expectRefusal, expectUnchanged, succeed } from './run-twice.shared.ts';
 
@@ -29,10 +29,8 @@ describeOn(['bundled', 'redis-server'], (engine) => {
   const calm = { engine, nodeTimeoutMs: 5000 };
   const quick = { engine, nodeTimeoutMs: 1000 };
 
-  it(
-    'add-node --replica spreads simultaneous runs, and del-node --if-exists removes a node once',
-    realOnly(engine),
-    async () => {
+  if (runsSlowTests(engine))
+    it('add-node --replica spreads simultaneous runs, and del-node --if-exists removes a node once', async () => {
       live = await startCluster(3, { ...calm, spares: 3 });
       await Promise.all([3, 4, 5].map((index) => succeed(`add-node ${named(index)} ${at(0)} --replica`)));
       expect(await replicaCounts()).toEqual([1, 1, 1]);
@@ -42,8 +40,7 @@ describeOn(['bundled', 'redis-server'], (engine) => {
       );
       expect(outputs.filter((text) => text.includes('The node has left'))).toHaveLength(1);
       expect(await live.linesOf(0)).toHaveLength(5);
-    },
-  );
+    });
 
   it('apply waits for its nodes, and returns when the new cluster accepts writes', async () => {
     live = await startAlone(3, quick);

@@ -8,7 +8,7 @@ import { engines } from '../../../src/local/engine.ts';
 import { makeTlsFiles, tlsFilesOf } from '../../../src/local/tls.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../../helpers/programs/run.ts';
-import { describeOn, realOnly } from '../../helpers/servers/engines.ts';
+import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { dir, parent, password, type UpData, up, useSetUp } from './guarded-up.shared.ts';
 
@@ -118,21 +118,22 @@ describeOn(engines, (engine) => {
     expect(readdirSync(parent)).toEqual([]);
   });
 
-  it('--cert, --key and --cacert use existing certificates and keep them', realOnly(engine), async () => {
-    await makeTlsFiles(parent, systemClock, systemRandom);
-    const { cacert, cert, key } = tlsFilesOf(parent, 'made');
-    const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];
-    const words = ['up', '--port', '0', '--dir', dir, '--detach', '--keep', '--replicas', '0', ...flags];
-    const ran = await trib([...words, ...files], { cwd: parent });
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    expect(ran.stdout).toMatch(new RegExp(`redis-cli -c -p \\d+ --tls --cacert ${cacert}\n`));
-    await trib(['down', '--dir', dir]);
-    const again = await up([]);
-    expect(again.tls).toEqual({ cacert, cert, key });
-    expect((await trib(['status', '--dir', dir])).code).toBe(0);
-    await trib(['down', '--dir', dir, '--purge']);
-    expect(readdirSync(parent)).toEqual(['tls']);
-  });
+  if (runsSlowTests(engine))
+    it('--cert, --key and --cacert use existing certificates and keep them', async () => {
+      await makeTlsFiles(parent, systemClock, systemRandom);
+      const { cacert, cert, key } = tlsFilesOf(parent, 'made');
+      const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];
+      const words = ['up', '--port', '0', '--dir', dir, '--detach', '--keep', '--replicas', '0', ...flags];
+      const ran = await trib([...words, ...files], { cwd: parent });
+      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      expect(ran.stdout).toMatch(new RegExp(`redis-cli -c -p \\d+ --tls --cacert ${cacert}\n`));
+      await trib(['down', '--dir', dir]);
+      const again = await up([]);
+      expect(again.tls).toEqual({ cacert, cert, key });
+      expect((await trib(['status', '--dir', dir])).code).toBe(0);
+      await trib(['down', '--dir', dir, '--purge']);
+      expect(readdirSync(parent)).toEqual(['tls']);
+    });
 });
 
 async function askWithPassword(port: number, ...command: string[]): Promise<string> {
