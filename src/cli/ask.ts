@@ -61,6 +61,8 @@ export class Asker {
   /** Reads the answer from the pipe. Throws a TribError ("usage") that names the flag if there is none. */
   async line(question: string, flag: string): Promise<string> {
     if (this.#session.mode === 'human') this.#session.write(question);
+    // The JSON on standard output has no place for it, and whoever types must see it.
+    else if (process.stdin.isTTY) this.#session.writeError(question);
     const line = await nextInputLine();
     if (this.#session.mode === 'human') this.#session.write('\n');
     if (line === undefined) {

@@ -18,112 +18,109 @@ async function keysOf(live: LiveCluster, index: number): Promise<number> {
   return keys;
 }
 
-describeOn(['bundled', 'redis-server'], (engine) => {
-  if (runsSlowTests(engine))
-    describe('trib rebalance', () => {
-      let live: LiveCluster;
-      let first: string;
-      const dataset = makeDataset(5000, seed, Date.now());
-      beforeAll(async () => {
-        live = await startCluster(3, { spares: 3, engine, directives: staysMaster });
-        first = live.addresses[0] ?? '';
-        await loadDataset(live.ports[0] ?? 0, dataset);
-      });
-      afterAll(() => live?.stop());
-
-      const expectAllWell = async (): Promise<void> => {
-        await expectNothingLost(live.ports[0] ?? 0, dataset);
-        await expectNoErrors(live.ports[0] ?? 0);
-      };
-
-      it('does nothing in a balanced cluster and prints the line of redis-cli', async () => {
-        const even = await trib(['rebalance', first]);
-        expect([even.code, even.stderr]).toEqual([0, '']);
-        expect(even.stdout).toContain(
-          '\n*** No rebalancing needed! All nodes are within the 2.00% threshold.\n',
-        );
-        const data = JSON.parse((await trib(['rebalance', first, '--json'])).stdout);
-        expect(data).toMatchObject({ ok: true, operation: 'rebalance', outcome: 'done', slots: 0, keys: 0 });
-      });
-
-      it('includes masters that were just added, and moves slots to them under traffic', async () => {
-        const traffic = startTraffic(live.ports[0] ?? 0, 4);
-        await meet(live, [3, 4, 5]);
-        const done = await trib(['rebalance', first, '--use-empty-masters']);
-        await expectUndisturbed(traffic);
-        expect([done.code, done.stderr]).toEqual([0, '']);
-        expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
-        // A line about a retry, or about giving way to the traffic, may interrupt the signs or precede them.
-        const said = done.stdout
-          .replaceAll(/^(?:\*\*\*|\[NOTE\] Giving way) .*\n/gm, '')
-          .replaceAll(/#\n(?=#)/g, '#');
-        const moves = [...said.matchAll(/^Moving (\d+) slots from \S+ to \S+\n(#+)$/gm)];
-        expect(moves).toHaveLength(3);
-        expect(moves.map(([, slots, signs]) => signs?.length === Number(slots))).toEqual([true, true, true]);
-        expect([...(await slotCountsOf(live))].sort()).toEqual([2730, 2730, 2731, 2731, 2731, 2731]);
-        const ranges = await Promise.all(live.ports.map((_, index) => slotsOf(live, index)));
-        expect(ranges.map((text) => text.split(' ').length)).toEqual([1, 1, 1, 1, 1, 1]);
-        await expectAllWell();
-        const again = await trib(['rebalance', first, '--use-empty-masters']);
-        expect(again.stdout).toContain('*** No rebalancing needed!');
-      });
-
-      it('accepts weights in every notation, and weight 0 drains a master', async () => {
-        const [a, b, c] = [live.idOf(0), `:${live.ports[1]}`, live.idOf(2).slice(0, 12)];
-        const words = ['--weight', `${a}=2,${b}=0.5`, '--weight', `${c}=0`, `${live.idOf(3)}=1.5`];
-        const done = await trib(['rebalance', first, ...words, '--json']);
-        expect([done.code, done.stderr]).toEqual([0, '']);
-        // 16384 slots for a total weight of 6.
-        const exact = [5461.33, 1365.33, 0, 4096, 2730.67, 2730.67];
-        const off = (await slotCountsOf(live)).map((count, index) => Math.abs(count - (exact[index] ?? 0)));
-        expect(Math.max(...off)).toBeLessThan(1);
-        await expectAllWell();
-        const back = await trib([
-          'rebalance',
-          first,
-          '--use-empty-masters',
-          '--auto-weights',
-          '--threshold',
-          '1',
-        ]);
-        expect(back.code).toBe(0);
-        expect([...(await slotCountsOf(live))].sort()).toEqual([2730, 2730, 2731, 2731, 2731, 2731]);
-        await expectAllWell();
-      });
-
-      it('--by keys moves no more than the threshold requires', async () => {
-        // Add as many keys again in a few slots of one master.
-        const [slots = ''] = (await slotsOf(live, 0)).split(' ');
-        const firstSlot = Number(slots.split('-')[0]);
-        await fillSlots(live.ports[0] ?? 0, { firstSlot, slots: 400, keysEach: 10, bytesEach: 100 });
-        const before = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
-        const done = await trib(['rebalance', first, '--by', 'keys', '--threshold', '5']);
-        expect([done.code, done.stderr]).toEqual([0, '']);
-        const after = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
-        const all = after.reduce((sum, keys) => sum + keys, 0);
-        expect(all).toBe(before.reduce((sum, keys) => sum + keys, 0));
-        for (const keys of after) {
-          expect(Math.abs(100 - (100 * all) / 6 / keys)).toBeLessThanOrEqual(5);
-        }
-        // The fullest master gives little more than it must to reach the threshold.
-        const need = (before[0] ?? 0) - all / 6 / 0.95;
-        expect((before[0] ?? 0) - (after[0] ?? 0)).toBeLessThan(need + all / 100);
-        await expectAllWell();
-      });
-
-      it('--by memory balances memory', async () => {
-        const data = JSON.parse((await trib(['rebalance', first, '--by', 'memory', '--json'])).stdout);
-        expect(data).toMatchObject({ ok: true, plan: { by: 'memory' } });
-        const shares: { before: number; after: number; isOff: boolean }[] = data.plan.shares;
-        expect(shares.map(({ isOff }) => isOff)).toEqual(shares.map(() => false));
-        expect(Math.min(...shares.map(({ before }) => before))).toBeGreaterThan(50_000);
-        await expectAllWell();
-        const again = await trib(['rebalance', first, '--by', 'memory', '--threshold', '4']);
-        expect(again.stdout).toContain(
-          '*** No rebalancing needed! All nodes are within the 4.00% threshold.',
-        );
-      });
+describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine) => {
+  describe('trib rebalance', () => {
+    let live: LiveCluster;
+    let first: string;
+    const dataset = makeDataset(5000, seed, Date.now());
+    beforeAll(async () => {
+      live = await startCluster(3, { spares: 3, engine, directives: staysMaster });
+      first = live.addresses[0] ?? '';
+      await loadDataset(live.ports[0] ?? 0, dataset);
     });
+    afterAll(() => live?.stop());
+
+    const expectAllWell = async (): Promise<void> => {
+      await expectNothingLost(live.ports[0] ?? 0, dataset);
+      await expectNoErrors(live.ports[0] ?? 0);
+    };
+
+    it('does nothing in a balanced cluster and prints the line of redis-cli', async () => {
+      const even = await trib(['rebalance', first]);
+      expect([even.code, even.stderr]).toEqual([0, '']);
+      expect(even.stdout).toContain(
+        '\n*** No rebalancing needed! All nodes are within the 2.00% threshold.\n',
+      );
+      const data = JSON.parse((await trib(['rebalance', first, '--json'])).stdout);
+      expect(data).toMatchObject({ ok: true, operation: 'rebalance', outcome: 'done', slots: 0, keys: 0 });
+    });
+
+    it('includes masters that were just added, and moves slots to them under traffic', async () => {
+      const traffic = startTraffic(live.ports[0] ?? 0, 4);
+      await meet(live, [3, 4, 5]);
+      const done = await trib(['rebalance', first, '--use-empty-masters']);
+      await expectUndisturbed(traffic);
+      expect([done.code, done.stderr]).toEqual([0, '']);
+      expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
+      // A line about a retry, or about giving way to the traffic, may interrupt the signs or precede them.
+      const said = done.stdout
+        .replaceAll(/^(?:\*\*\*|\[NOTE\] Giving way) .*\n/gm, '')
+        .replaceAll(/#\n(?=#)/g, '#');
+      const moves = [...said.matchAll(/^Moving (\d+) slots from \S+ to \S+\n(#+)$/gm)];
+      expect(moves).toHaveLength(3);
+      expect(moves.map(([, slots, signs]) => signs?.length === Number(slots))).toEqual([true, true, true]);
+      expect([...(await slotCountsOf(live))].sort()).toEqual([2730, 2730, 2731, 2731, 2731, 2731]);
+      const ranges = await Promise.all(live.ports.map((_, index) => slotsOf(live, index)));
+      expect(ranges.map((text) => text.split(' ').length)).toEqual([1, 1, 1, 1, 1, 1]);
+      await expectAllWell();
+      const again = await trib(['rebalance', first, '--use-empty-masters']);
+      expect(again.stdout).toContain('*** No rebalancing needed!');
+    });
+
+    it('accepts weights in every notation, and weight 0 drains a master', async () => {
+      const [a, b, c] = [live.idOf(0), `:${live.ports[1]}`, live.idOf(2).slice(0, 12)];
+      const words = ['--weight', `${a}=2,${b}=0.5`, '--weight', `${c}=0`, `${live.idOf(3)}=1.5`];
+      const done = await trib(['rebalance', first, ...words, '--json']);
+      expect([done.code, done.stderr]).toEqual([0, '']);
+      // 16384 slots for a total weight of 6.
+      const exact = [5461.33, 1365.33, 0, 4096, 2730.67, 2730.67];
+      const off = (await slotCountsOf(live)).map((count, index) => Math.abs(count - (exact[index] ?? 0)));
+      expect(Math.max(...off)).toBeLessThan(1);
+      await expectAllWell();
+      const back = await trib([
+        'rebalance',
+        first,
+        '--use-empty-masters',
+        '--auto-weights',
+        '--threshold',
+        '1',
+      ]);
+      expect(back.code).toBe(0);
+      expect([...(await slotCountsOf(live))].sort()).toEqual([2730, 2730, 2731, 2731, 2731, 2731]);
+      await expectAllWell();
+    });
+
+    it('--by keys moves no more than the threshold requires', async () => {
+      // Add as many keys again in a few slots of one master.
+      const [slots = ''] = (await slotsOf(live, 0)).split(' ');
+      const firstSlot = Number(slots.split('-')[0]);
+      await fillSlots(live.ports[0] ?? 0, { firstSlot, slots: 400, keysEach: 10, bytesEach: 100 });
+      const before = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
+      const done = await trib(['rebalance', first, '--by', 'keys', '--threshold', '5']);
+      expect([done.code, done.stderr]).toEqual([0, '']);
+      const after = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
+      const all = after.reduce((sum, keys) => sum + keys, 0);
+      expect(all).toBe(before.reduce((sum, keys) => sum + keys, 0));
+      for (const keys of after) {
+        expect(Math.abs(100 - (100 * all) / 6 / keys)).toBeLessThanOrEqual(5);
+      }
+      // The fullest master gives little more than it must to reach the threshold.
+      const need = (before[0] ?? 0) - all / 6 / 0.95;
+      expect((before[0] ?? 0) - (after[0] ?? 0)).toBeLessThan(need + all / 100);
+      await expectAllWell();
+    });
+
+    it('--by memory balances memory', async () => {
+      const data = JSON.parse((await trib(['rebalance', first, '--by', 'memory', '--json'])).stdout);
+      expect(data).toMatchObject({ ok: true, plan: { by: 'memory' } });
+      const shares: { before: number; after: number; isOff: boolean }[] = data.plan.shares;
+      expect(shares.map(({ isOff }) => isOff)).toEqual(shares.map(() => false));
+      expect(Math.min(...shares.map(({ before }) => before))).toBeGreaterThan(50_000);
+      await expectAllWell();
+      const again = await trib(['rebalance', first, '--by', 'memory', '--threshold', '4']);
+      expect(again.stdout).toContain('*** No rebalancing needed! All nodes are within the 4.00% threshold.');
+    });
+  });
 });
 
 describeOnRedis7('trib rebalance without changes', (redis7) => {

@@ -23,6 +23,9 @@ it('cuts over from a source with its own password and TLS, and prints a command 
     stderr: expect.stringContaining('TRIB_FROM_AUTH or --from-pass'),
   });
 
+  const untrusted = await trib(['verify', ...scene.words, '--from-tls', '--pass', 'target-secret']);
+  expect(untrusted.stderr).toContain('Give the certificate of the authority with --from-cacert.');
+
   const env = { TRIB_FROM_AUTH: 'source-secret' };
   const { code, stdout } = await trib([...words, '--json'], { env });
   const result = JSON.parse(stdout);

@@ -9,8 +9,9 @@ export const output: Output = {
   stop: {
     from: 'failover-started',
     stopping:
-      'Cancelling the failover, or finishing it if a replica is being promoted.\nPress Ctrl-C again to exit at once; the replicas may keep a changed replica-priority.',
-    stopped: 'Stopped. See the replica-priority of each replica: trib nodes shows it.',
+      'Cancelling the failover, or finishing it if a replica is being promoted.\nPress Ctrl-C again to exit at once; writes can then be lost, and the replicas may keep a changed replica-priority.',
+    stopped:
+      'Stopped. The Sentinels may finish the failover, and what the old master accepts until they make it a replica is lost.\nSee the roles and the replica-priority of each server: trib nodes shows them.',
   },
   pipe: { success: 'The replica is now the master.' },
   terminal: {

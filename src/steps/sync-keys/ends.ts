@@ -37,7 +37,8 @@ export function openSource(
     // The hints of a connection name the flags of the target.
     const hint = cause.hint
       .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
-      .replaceAll(/--(?=(?:pass|user|tls|cacert|cacertdir|cert|key|sni|insecure|proxy)\b)/g, '--from-');
+      .replace(' or --cacertdir', '')
+      .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|insecure|proxy)\b)/g, '--from-');
     const lacksProxy =
       cause.code === 'connect' &&
       context.pool.options.proxy &&

@@ -8,7 +8,7 @@ import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7, isInTier, needs, runsSlowTests } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, isInTier, needs } from '../../helpers/servers/engines.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -155,30 +155,29 @@ describeOnRedis7('trib wait', (redis7) => {
 });
 
 describeOnRedis7('trib call', (redis7) => {
-  if (runsSlowTests(redis7.engine))
-    it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
-      live = await startCluster(3, redis7);
-      const [seed = ''] = live.addresses;
-      const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
-      expect(JSON.parse(aliases.stdout).replies).toHaveLength(3);
-      expect(
-        JSON.parse((await trib(['call', seed, 'ping', '--only-replicas', '--json'])).stdout).replies,
-      ).toBeUndefined();
-      await standingStill(1, async () => {
-        const before = performance.now();
-        const called = await trib(['call', '--timeout', '1500', seed, 'set', '{x}', '1', '--events']);
-        const tookMs = performance.now() - before;
-        const events = called.stdout
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line));
-        const replied = events.filter(({ type }) => type === 'replied');
-        expect(called.code).toBe(1);
-        expect(replied).toHaveLength(3);
-        // The hanging node comes last; the others reply at once.
-        expect(replied[2]).toMatchObject({ ok: false, node: { port: live.ports[1] } });
-        expect(replied[2].reply).toContain('did not answer');
-        expect(tookMs).toBeLessThan(8000);
-      });
+  it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
+    live = await startCluster(3, redis7);
+    const [seed = ''] = live.addresses;
+    const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
+    expect(JSON.parse(aliases.stdout).replies).toHaveLength(3);
+    expect(
+      JSON.parse((await trib(['call', seed, 'ping', '--only-replicas', '--json'])).stdout).replies,
+    ).toBeUndefined();
+    await standingStill(1, async () => {
+      const before = performance.now();
+      const called = await trib(['call', '--timeout', '1500', seed, 'set', '{x}', '1', '--events']);
+      const tookMs = performance.now() - before;
+      const events = called.stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line));
+      const replied = events.filter(({ type }) => type === 'replied');
+      expect(called.code).toBe(1);
+      expect(replied).toHaveLength(3);
+      // The hanging node comes last; the others reply at once.
+      expect(replied[2]).toMatchObject({ ok: false, node: { port: live.ports[1] } });
+      expect(replied[2].reply).toContain('did not answer');
+      expect(tookMs).toBeLessThan(8000);
     });
+  });
 });

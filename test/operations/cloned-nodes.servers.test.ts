@@ -1,0 +1,44 @@
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterEach, expect, it } from 'vitest';
+import { trib } from '../helpers/programs/run.ts';
+import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
+import { type Servers, startServers } from '../helpers/servers/servers.ts';
+import { textAt } from './unfit-servers.shared.ts';
+
+let servers: Servers | undefined;
+afterEach(async () => {
+  await servers?.stop();
+  servers = undefined;
+});
+
+describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine) => {
+  it('create and add-node refuse nodes with the same nodes.conf and show the cure', async () => {
+    servers = await startServers(Array(5).fill(engine));
+    const { dirOf } = servers;
+    const addresses = await servers.restartElsewhere(() =>
+      copyFile(join(dirOf(0), 'nodes.conf'), join(dirOf(4), 'nodes.conf')),
+    );
+    const [a = '', b = '', c = '', d = '', clone = ''] = addresses;
+    const refused = await trib(['create', a, b, c, clone, '--yes']);
+    expect(refused.code).toBe(5);
+    expect(refused.stderr).toContain(`Nodes ${a} and ${clone} have the same node ID`);
+    expect(refused.stderr).toContain('CLUSTER RESET HARD');
+    expect(await textAt(a, 'CLUSTER', 'INFO')).toContain('cluster_slots_assigned:0\r');
+    const twice = await trib(['create', a, b, c, a.replace('127.0.0.1', 'localhost'), '--yes']);
+    expect([twice.code, twice.stderr]).toEqual([2, expect.stringContaining('are the same node')]);
+
+    expect((await trib(['create', a, b, c, '--yes'])).code).toBe(0);
+    const added = await trib(['add-node', clone, b]);
+    expect([added.code, added.stderr]).toEqual([
+      5,
+      expect.stringContaining(`Nodes ${a} and ${clone} have the same node ID`),
+    ]);
+    await textAt(clone, 'CLUSTER', 'RESET', 'HARD');
+    const cured = await trib(['add-node', clone, b]);
+    expect([cured.code, cured.stderr]).toEqual([0, '']);
+    const known = await trib(['add-node', clone, b]);
+    expect([known.code, known.stderr]).toEqual([5, expect.stringContaining('is already in this cluster')]);
+    expect((await trib(['add-node', d, b])).code).toBe(0);
+  });
+});

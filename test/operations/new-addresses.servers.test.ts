@@ -1,0 +1,72 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { trib } from '../helpers/programs/run.ts';
+import { describeOn, runsSlowTests, serversAnd, type TestEngine } from '../helpers/servers/engines.ts';
+import { type Servers, startServers } from '../helpers/servers/servers.ts';
+
+let live: Servers | undefined;
+let strangers: readonly Servers[] = [];
+afterEach(async () => {
+  for (const servers of [live, ...strangers]) await servers?.stop();
+  live = undefined;
+  strangers = [];
+});
+
+const directives = [
+  ['appendonly', 'yes'],
+  ['appendfsync', 'always'],
+] as const;
+/** Uses replicas on some servers only, to save time. */
+const replicasOn: Readonly<Partial<Record<TestEngine, number>>> = { 'redis-server': 1, 'valkey-9': 1 };
+/** Where other nodes take the former addresses: the members then list each other without an address. */
+const takenOn: readonly TestEngine[] = ['bundled', 'redis-6', 'redis-server', 'valkey-9'];
+
+describe('A cluster restarted at new addresses', () => {
+  describeOn((['bundled', ...serversAnd('redis-6', 'valkey-8')] as const).filter(runsSlowTests), (engine) => {
+    const taken = takenOn.includes(engine);
+    const title = `is reconnected by trib fix, given the addresses${taken ? ', while other nodes have the former ones' : ''}, without losing a key`;
+    it(title, async () => {
+      const replicas = replicasOn[engine] ?? 0;
+      live = await startServers(Array(3 * (1 + replicas)).fill(engine), {
+        directives,
+        nodeTimeoutMs: 3000,
+      });
+      const created = await trib([
+        'create',
+        ...live.addresses,
+        '--replicas',
+        String(replicas),
+        '--yes',
+        '--wait',
+      ]);
+      expect([created.code, created.stderr]).toEqual([0, '']);
+      const ports = live.nodes.map(({ port }) => port);
+      const dataset = makeDataset(300, 7, Date.now());
+      await loadDataset(ports[0] ?? 0, dataset);
+      const addresses = await live.restartElsewhere(async () => {
+        if (!taken) return;
+        const started = await Promise.allSettled(ports.map((port) => startServers([engine], { port })));
+        // A server of another test may have taken a port meanwhile, which serves as well.
+        strangers = started.flatMap((each) => (each.status === 'fulfilled' ? each.value : []));
+      });
+      const [first = ''] = addresses;
+
+      const alone = await trib(['fix', first, '--yes']);
+      expect(alone.code).toBe(5);
+      expect(alone.stderr).toContain(`${first} cannot reach any of the ${addresses.length - 1} other nodes`);
+      expect(alone.stderr).toContain('trib fix HOST:PORT HOST:PORT');
+
+      // As several arguments or as one.
+      const words = engine === 'bundled' ? [addresses.join(',')] : addresses;
+      const fixed = await trib(['fix', ...words, '--yes']);
+      expect([fixed.code, fixed.stderr], fixed.stdout).toEqual([0, '']);
+      const checked = await trib(['check', first, '--json']);
+      expect(checked.code, checked.stdout).toBe(0);
+      expect(JSON.parse(checked.stdout).nodes).toHaveLength(addresses.length);
+      expect(await inspectDataset(Number(first.split(':')[1]), dataset)).toMatchObject({
+        lost: 0,
+        wrong: 0,
+      });
+    });
+  });
+});
