@@ -3,21 +3,23 @@
  * `trib up --pass` once created a cluster without a password. Runs each command with and without each flag, with its
  * operation replaced by a recorder, and compares what the operation was given.
  */
+
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { inspect } from 'node:util';
 import type { Command } from '@oclif/core/command';
+import { Config } from '@oclif/core/config';
 import { boolean } from '@oclif/core/flags';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import * as askPassword from '../../src/cli/ask-password.ts';
-import { BareCommand } from '../../src/cli/base-command.ts';
 import { Journal } from '../../src/cli/journal.ts';
 import { commandOptions } from '../../src/cli/oclif-config.ts';
 import * as planStore from '../../src/cli/plan-store.ts';
 import * as sessions from '../../src/cli/session.ts';
 import * as authorities from '../../src/cli/system-authorities.ts';
 import * as tls from '../../src/client/tls.ts';
+import { TribError } from '../../src/core/errors.ts';
 import * as down from '../../src/local/down.ts';
 import * as status from '../../src/local/status.ts';
 import { commands } from '../../src/operations/index.ts';
@@ -85,6 +87,7 @@ const values: Readonly<Record<string, string>> = {
 /** Flags that are only accepted for compatibility. */
 const ignoredOnPurpose = ['rebalance --auto-weights'];
 
+let config: Config;
 let record: unknown[] = [];
 const nothing = async (): Promise<undefined> => undefined;
 
@@ -134,11 +137,7 @@ beforeAll(async () => {
     const write = (): number => record.push('output');
     return { ...processSession(mode, colour, access), canAsk: true, write, writeError: write };
   });
-  // A command line that is refused shows nothing about its flags.
-  const base = BareCommand.prototype as unknown as { catch(error: { code?: string }): void };
-  vi.spyOn(base, 'catch').mockImplementation((error) => {
-    if (error.code === 'usage' || 'oclif' in error) record = [];
-  });
+  config = await Config.load(await commandOptions(join(src, '..')));
 });
 
 afterAll(() => {
@@ -150,7 +149,12 @@ afterAll(() => {
 /** Undefined if the command line is refused. */
 async function effectOf(command: Command.Class, words: readonly string[]): Promise<string | undefined> {
   record = [];
-  await command.run([...words], await commandOptions(join(src, '..')));
+  try {
+    await new command([...words], config).run();
+  } catch (error) {
+    // Other errors come from what the recorders return.
+    if (error instanceof TribError ? error.code === 'usage' : 'oclif' in Object(error)) return undefined;
+  }
   // Two runs differ in their signals and timers.
   const plain = (key: string, value: unknown): unknown => {
     if (key === 'signal' || key === 'pace' || key === 'insisted') return undefined;

@@ -3,32 +3,41 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { redisCli } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
-import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
+import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { bringBack, dir, live, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
 
-describeOnRedis7('trib resume', (redis7) => {
-  useSetUp(redis7);
+describeOnRedis7(
+  'trib resume',
+  (redis7) => {
+    useSetUp(redis7);
 
-  /** Starts a reshard and interrupts it after the first keys have moved. */
-  const interrupt = async (from: number, to: number, slots: number): Promise<void> => {
-    const words = [...reshardWords(from, to, slots), '--rate', '300'];
-    const program = startTrib(words, { env: { XDG_STATE_HOME: dir } });
-    await until(async () => {
-      const { jobs } = JSON.parse((await run('pace', seed, '--json')).stdout);
-      return jobs[0]?.keys.done > 0 || program.hasEnded;
-    }, 'keys to be moved');
-    program.signal('SIGINT');
-    expect((await program.ended).code).toBe(130);
-  };
+    /** Starts a reshard and interrupts it after the first keys have moved. */
+    const interrupt = async (from: number, to: number, slots: number): Promise<void> => {
+      const words = [...reshardWords(from, to, slots), '--rate', '300'];
+      const program = startTrib(words, { env: { XDG_STATE_HOME: dir } });
+      await until(async () => {
+        const { jobs } = JSON.parse((await run('pace', seed, '--json')).stdout);
+        return jobs[0]?.keys.done > 0 || program.hasEnded;
+      }, 'keys to be moved');
+      program.signal('SIGINT');
+      expect((await program.ended).code).toBe(130);
+    };
 
-  const moveWithRedisCli = async (from: number, to: number, slots: number): Promise<void> => {
-    const ends = ['--cluster-from', live.idOf(from), '--cluster-to', live.idOf(to)];
-    const words = ['--cluster', 'reshard', seed, ...ends, '--cluster-slots', String(slots), '--cluster-yes'];
-    expect((await redisCli(words)).code).toBe(0);
-  };
+    const moveWithRedisCli = async (from: number, to: number, slots: number): Promise<void> => {
+      const ends = ['--cluster-from', live.idOf(from), '--cluster-to', live.idOf(to)];
+      const words = [
+        '--cluster',
+        'reshard',
+        seed,
+        ...ends,
+        '--cluster-slots',
+        String(slots),
+        '--cluster-yes',
+      ];
+      expect((await redisCli(words)).code).toBe(0);
+    };
 
-  if (runsSlowTests(redis7.engine))
     it('removes plans that are done or replaced by a newer one', async () => {
       await interrupt(0, 1, 150);
       const [first] = plans();
@@ -48,7 +57,6 @@ describeOnRedis7('trib resume', (redis7) => {
       await bringBack();
     });
 
-  if (runsSlowTests(redis7.engine))
     it('--yes refuses an old plan, and one after which other slots have moved', async () => {
       await interrupt(0, 1, 100);
       const [name = ''] = plans();
@@ -73,4 +81,6 @@ describeOnRedis7('trib resume', (redis7) => {
       expect([applied.code, applied.stderr, plans()]).toEqual([0, '', []]);
       await bringBack();
     });
-});
+  },
+  { slow: true },
+);

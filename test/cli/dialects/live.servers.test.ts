@@ -157,6 +157,9 @@ describe('commands of redis-cli --cluster', needs('redis-server'), () => {
   });
 
   it('add-node, as a master and as a replica', async () => {
+    // The new master is to stay without a replica, until it is lost in a later test.
+    for (const index of bench.live.ports.keys())
+      await bench.on(index, 'CONFIG', 'SET', 'cluster-migration-barrier', 9);
     const added = await cluster('add-node', bench.address(6), bench.address(0));
     expect(added).toContain(`>>> Adding node ${bench.address(6)} to cluster ${bench.address(0)}\n`);
     expect(added).toContain('[OK] New node added correctly.\n');

@@ -78,10 +78,18 @@ export type Redis7 =
   | { readonly engine: 'redis-server' }
   | { readonly engine: 'bundled'; readonly version: 'redis-7.0' };
 
-/** Defines the tests for Redis 7.0, and for bundled nodes limited to that release: slots move with MIGRATE on both. */
-export function describeOnRedis7(title: string, tests: (redis7: Redis7) => void): void {
+/**
+ * Defines the tests for Redis 7.0, and for bundled nodes limited to that release: slots move with MIGRATE on both.
+ * `slow`: as if each test asked `runsSlowTests`.
+ */
+export function describeOnRedis7(
+  title: string,
+  tests: (redis7: Redis7) => void,
+  { slow = false } = {},
+): void {
+  const engines = (['bundled', 'redis-server'] as const).filter((engine) => !slow || runsSlowTests(engine));
   describe(title, () => {
-    describeOn(['bundled', 'redis-server'], (engine) =>
+    describeOn(engines, (engine) =>
       tests(engine === 'bundled' ? { engine, version: 'redis-7.0' } : { engine }),
     );
   });

@@ -5,7 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
+import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -35,8 +35,9 @@ async function expectToStay(port: number, ...others: number[]): Promise<void> {
   }
 }
 
-describeOnRedis7('trib del-node', (redis7) => {
-  if (runsSlowTests(redis7.engine))
+describeOnRedis7(
+  'trib del-node',
+  (redis7) => {
     it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
       live = await startCluster(6, {
         ...redis7,
@@ -64,7 +65,9 @@ describeOnRedis7('trib del-node', (redis7) => {
       // The reset has emptied the node, so it can be added again.
       expect(await live.call(0, 'DBSIZE')).toBe(0);
     });
-});
+  },
+  { slow: true },
+);
 
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
