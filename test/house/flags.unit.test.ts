@@ -150,7 +150,8 @@ afterAll(() => {
 async function effectOf(command: Command.Class, words: readonly string[]): Promise<string | undefined> {
   record = [];
   try {
-    await new command([...words], config).run();
+    const runnable: Command = Reflect.construct(command, [[...words], config]);
+    await runnable.run();
   } catch (error) {
     // Other errors come from what the recorders return.
     if (error instanceof TribError ? error.code === 'usage' : 'oclif' in Object(error)) return undefined;
