@@ -10,6 +10,9 @@ import type { Address, Credentials } from '../protocol/text/addresses.ts';
 import type { RestartMeans } from './restarts.ts';
 import type { Pace } from './throttle/pace.ts';
 
+/** `ClientOptions` as released, where `patienceMs` was required. */
+export type PublicClientOptions = ClientOptions & { readonly patienceMs: number };
+
 export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly credentials?: Credentials | undefined;
   /** Credentials of the external server from which keys are imported. */

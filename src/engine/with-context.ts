@@ -97,5 +97,8 @@ function openContext<Options extends OperationOptions>(
   const signal = options.signal === undefined ? left : AbortSignal.any([left, options.signal]);
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
-  return { ...options, pool, clock, random, pace, job, jobId, signal, joinTimeoutMs, emit, elapsedMs };
+  // A spread leaves out the methods and getters of a class. Without these, a plan would run unasked or unsaved.
+  const { dryRun = false, approve, savePlan, restartNode } = options;
+  const given = { ...options, dryRun, approve: approve?.bind(options), savePlan, restartNode };
+  return { ...given, pool, clock, random, pace, job, jobId, signal, joinTimeoutMs, emit, elapsedMs };
 }

@@ -5,7 +5,7 @@
 
 import { ReplyError, refusal } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
-import { type StepContext, waitFor } from '../context/context.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -44,7 +44,7 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     if (example === undefined) return more.length === 0 ? undefined : 'not all nodes were queried';
     const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
     const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
-    context.emit({ type: 'waiting', missing: knowing.length, example: reason });
+    stillWaiting(context, reason, knowing.length);
     if (obstacle !== undefined) return reason;
     sent = true;
     await Promise.all(knowing.map(({ node }) => sendForget(step, node, context)));

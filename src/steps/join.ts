@@ -5,7 +5,7 @@
 import { OtherServer } from '../client/proof.ts';
 import { isSettled } from '../cluster/merge.ts';
 import type { NodeView } from '../cluster/topology.ts';
-import { type StepContext, waitFor } from '../context/context.ts';
+import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
@@ -48,7 +48,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
     const missing = missingLinks(step.node, own[0], members);
     const [example] = missing;
     if (example === undefined) return undefined;
-    context.emit({ type: 'waiting', missing: missing.length, example: example.reason });
+    stillWaiting(context, example.reason, missing.length);
     if (elapsedMs >= nextMeetMs) {
       nextMeetMs = elapsedMs + repeatAfterMs;
       const unknown = missing.filter((link) => link.unknown);

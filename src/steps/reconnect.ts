@@ -8,7 +8,7 @@
 
 import { isFailing } from '../cluster/merge.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { joinLimits, type StepContext, waitFor } from '../context/context.ts';
+import { joinLimits, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
@@ -73,7 +73,7 @@ async function connectAll(
       return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
     apartMs = elapsedMs;
     const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
-    context.emit({ type: 'waiting', missing: apart.flat().length, example: reason });
+    stillWaiting(context, reason, apart.flat().length);
     if (elapsedMs >= nextMeetMs) {
       nextMeetMs = elapsedMs + repeatAfterMs;
       await introduce(

@@ -1,4 +1,4 @@
-/** What the tests of running-jobs.*test.ts share. */
+/** What the tests of pace.servers.test.ts and running-jobs.servers.test.ts share. */
 import { afterEach, beforeEach, expect } from 'vitest';
 import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';

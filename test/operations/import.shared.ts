@@ -1,4 +1,4 @@
-/** What the tests of import.*test.ts share. */
+/** What the tests of import-keys.servers.test.ts and import.servers.test.ts share. */
 import { afterAll, beforeAll, beforeEach } from 'vitest';
 import { loadAllTypes } from '../helpers/data/all-types.ts';
 import { copiesOn } from '../helpers/data/copies.ts';

@@ -1,4 +1,4 @@
-/** What the tests of restore.*test.ts share. */
+/** What the tests of restore-backups.servers.test.ts and restore.servers.test.ts share. */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

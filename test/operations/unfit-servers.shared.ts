@@ -1,4 +1,4 @@
-/** What the tests of unfit-servers.*test.ts share. */
+/** What the tests of cloned-nodes.servers.test.ts and unfit-servers.servers.test.ts share. */
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 
 export async function textAt(address: string, ...words: string[]): Promise<string> {

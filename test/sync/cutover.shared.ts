@@ -1,4 +1,4 @@
-/** What the tests of cutover.*test.ts share. */
+/** What the tests of cutover-checks.servers.test.ts and cutover.servers.test.ts share. */
 import type { TestNode } from '../../src/testing/index.ts';
 import type { Engines } from './scene.ts';
 

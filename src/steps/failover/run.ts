@@ -6,7 +6,7 @@
 import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
-import { joinLimits, type StepContext, waitFor } from '../../context/context.ts';
+import { joinLimits, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -191,7 +191,7 @@ async function untilPromoted(
     const reason = isMistaken
       ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
       : whyNotYet(view, master);
-    context.emit({ type: 'waiting', missing: 1, example: `${name} is not a master yet: ${reason}` });
+    stillWaiting(context, `${name} is not a master yet: ${reason}`);
     return reason;
   });
 }

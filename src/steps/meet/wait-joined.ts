@@ -4,7 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { lineIn, type NodeView } from '../../cluster/topology.ts';
-import { type StepContext, waitFor } from '../../context/context.ts';
+import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitJoined } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -30,7 +30,7 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
     const missing = await missingLinks(step.nodes, context);
     const [example] = missing;
     if (example === undefined) return undefined;
-    context.emit({ type: 'waiting', missing: missing.length, example: sentence(example) });
+    stillWaiting(context, sentence(example), missing.length);
     if (elapsedMs > nextRepeatMs) {
       nextRepeatMs = elapsedMs + repeatAfterMs;
       await introduceSome(

@@ -19,7 +19,7 @@ import {
   replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
-import type { StepContext } from '../../context/context.ts';
+import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
@@ -118,7 +118,7 @@ async function order({ runId }: Restart, observer: Observer): Promise<void> {
   const { node, name, timeoutMs, context } = observer;
   if (context.signal.aborted) throw new Interrupted();
   observer.ignoreInterrupts();
-  context.emit({ type: 'waiting', missing: 1, example: `the command for ${name} runs` });
+  stillWaiting(context, `the command for ${name} runs`);
   const timeout = new AbortController();
   const timer = context.clock.after(timeoutMs, () => timeout.abort());
   try {

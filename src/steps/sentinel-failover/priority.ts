@@ -1,7 +1,7 @@
 /** Makes Sentinels prefer one replica. */
 
 import type { Peer } from '../../client/peer.ts';
-import type { StepContext } from '../../context/context.ts';
+import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -26,14 +26,15 @@ export async function prefer(
   chosen: Server,
   { name, candidates, sentinel }: Rivals,
   settings: ServerSettings,
-  { pool, clock, signal, emit }: StepContext,
+  context: StepContext,
 ): Promise<boolean> {
+  const { pool, clock, signal } = context;
   const changes = prioritiesFor(chosen, candidates);
   if (changes.size === 0) return true;
   for (const [server, priority] of changes)
     await settings.set(server, priorityName, String(priorityOf(server)), String(priority));
   const example = `the Sentinels read the new priority of ${nameOf(chosen)} within ten seconds`;
-  emit({ type: 'waiting', missing: 1, example });
+  stillWaiting(context, example);
   const isPreferred = async (): Promise<boolean> => {
     const listed = parseInstances(
       await pool.at(sentinel).callOrFail(['SENTINEL', 'SLAVES', name], { repeatable: true }),

@@ -6,12 +6,12 @@ import { type CountedFile, checkStrayKeys } from './moved-slots.ts';
 import { OneSet } from './one-set.ts';
 import { validateFile } from './validate.ts';
 
-export interface Verifying {
+export interface Validating {
   /** Leave out keys outside the slots of their file even if these may have moved. */
   readonly partial: boolean;
   readonly warn: (message: string) => void;
   readonly onBytes?: (file: string, bytes: number) => void;
-  /** Gets each key of a file's slots. The verification waits for the promise that it may return. */
+  /** Gets each key of a file's slots. The validation waits for the promise that it may return. */
   readonly check?: (key: RdbKey, file: string) => Promise<void> | undefined;
   readonly onFile?: (file: FoundFile) => void;
 }
@@ -19,13 +19,13 @@ export interface Verifying {
 /** Throws a TribError. */
 export async function validateFiles(
   { files, warnings }: Listing,
-  { partial, warn, onBytes, check, onFile }: Verifying,
+  { partial, warn, onBytes, check, onFile }: Validating,
 ): Promise<FoundFile[]> {
   const set = new OneSet(files);
   const all: FoundFile[] = [];
   const counts: CountedFile[] = [];
   for (const listed of files) {
-    const verified = await validateFile(
+    const validated = await validateFile(
       listed,
       (bytes) => onBytes?.(listed.file, bytes),
       (key) => {
@@ -33,10 +33,10 @@ export async function validateFiles(
         return check?.(key, listed.file);
       },
     );
-    const { found, origin, bySlot } = verified;
+    const { found, origin, bySlot } = validated;
     counts.push({ ...listed, ...bySlot });
     set.addFile({ ...listed, ...origin, bytes: found.bytes });
-    for (const message of verified.warnings) warn(message);
+    for (const message of validated.warnings) warn(message);
     onFile?.(found);
     all.push(found);
   }

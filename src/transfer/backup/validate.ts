@@ -31,7 +31,7 @@ export interface Origin {
   readonly replicationId: string | undefined;
 }
 
-interface Verified {
+interface Validated {
   readonly found: FoundFile;
   readonly origin: Origin;
   /** Empty if the slots of the file are unknown. */
@@ -47,7 +47,7 @@ export async function validateFile(
   { file, expected, slots, warning }: ListedFile,
   onBytes: (bytes: number) => void,
   check: (key: RdbKey) => Promise<void> | undefined,
-): Promise<Verified> {
+): Promise<Validated> {
   const modifiedMs = Math.trunc((await statOf(file)).mtimeMs);
   const { bytes, sha256, endsWithChecksum } = await checkSums(file, (done) => onBytes(done / 2)).catch(
     async (error: unknown) => {
@@ -89,7 +89,7 @@ export async function validateFile(
   };
 }
 
-type Contents = Pick<FoundFile, 'keys' | 'otherKeys' | 'strayKeys' | 'functions'> & Pick<Verified, 'bySlot'>;
+type Contents = Pick<FoundFile, 'keys' | 'otherKeys' | 'strayKeys' | 'functions'> & Pick<Validated, 'bySlot'>;
 
 async function contentsOf(
   chunks: AsyncIterable<readonly RdbItem[]>,
@@ -123,7 +123,7 @@ async function contentsOf(
   return { keys, otherKeys, strayKeys, functions, bySlot };
 }
 
-/** Reads the keys of a verified file's slots, one chunk at a time, and counts the others. Throws a TribError. */
+/** Reads the keys of a validated file's slots, one chunk at a time, and counts the others. Throws a TribError. */
 export async function* readKeysOf({
   file,
   slots,
@@ -140,13 +140,13 @@ export async function* readKeysOf({
   }
 }
 
-/** Throws a TribError ("unsafe") if the file has changed since its verification. */
-export async function refuseChanged(verified: VerifiedFile): Promise<void> {
-  const { size, mtimeMs } = await statOf(verified.file);
-  if (size === verified.bytes && Math.trunc(mtimeMs) === verified.modifiedMs) return;
-  const { sha256 } = await readSums(verified.file, () => {});
-  if (sha256 === verified.sha256) return;
-  throw new TribError('unsafe', `${verified.file} has changed since the restore was planned.`, {
+/** Throws a TribError ("unsafe") if the file has changed since its validation. */
+export async function refuseChanged(validated: VerifiedFile): Promise<void> {
+  const { size, mtimeMs } = await statOf(validated.file);
+  if (size === validated.bytes && Math.trunc(mtimeMs) === validated.modifiedMs) return;
+  const { sha256 } = await readSums(validated.file, () => {});
+  if (sha256 === validated.sha256) return;
+  throw new TribError('unsafe', `${validated.file} has changed since the restore was planned.`, {
     hint: 'Put the original file back, or start again with trib restore.',
   });
 }
@@ -155,7 +155,7 @@ function scannerOf({ checksum }: { readonly checksum: boolean }): RdbScanner {
   return new RdbScanner({ anyVersion: true, allowsRest: true, checksum });
 }
 
-/** Reads the items of a verified file in order, one chunk at a time. Throws a TribError. */
+/** Reads the items of a validated file in order, one chunk at a time. Throws a TribError. */
 export async function* readItems(
   file: string,
   onBytes: (bytes: number) => void = () => {},

@@ -1,4 +1,4 @@
-/** What the tests of ordinary-settings.*test.ts share. */
+/** What the tests of ordinary-settings.servers.test.ts and warnings.servers.test.ts share. */
 import { expect, onTestFinished } from 'vitest';
 import type { TestNode } from '../../../src/testing/index.ts';
 import { Scene } from '../../engine/scene.ts';

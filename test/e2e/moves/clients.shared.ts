@@ -1,4 +1,4 @@
-/** What the tests of clients.*test.ts share. */
+/** What the tests of clients-on-bundled.servers.test.ts and clients.servers.test.ts share. */
 import { afterAll, beforeAll, expect } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';

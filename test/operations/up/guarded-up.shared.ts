@@ -1,4 +1,4 @@
-/** What the tests of guarded-up.*test.ts share. */
+/** What the tests of guarded-flags.servers.test.ts and guarded-up.servers.test.ts share. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { apply, type Plan, reshard, type TribEvent } from '../../src/index.ts';
+import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import { startCluster } from '../../src/testing/index.ts';
+
+async function eventsOf(operation: AsyncIterable<TribEvent>): Promise<TribEvent[]> {
+  const events: TribEvent[] = [];
+  for await (const event of operation) events.push(event);
+  return events;
+}
+
+it('obeys options that are methods and getters of a class', async () => {
+  await using cluster = await startCluster();
+  const planned = await eventsOf(
+    reshard({
+      seeds: cluster.addresses,
+      dryRun: true,
+      request: ({ nodes }) => ({
+        slots: 2,
+        sourceIds: 'all',
+        targetId: nodes[0]?.id ?? '',
+        options: defaultMoveOptions,
+      }),
+    }),
+  );
+  const plan = planned.find((event) => event.type === 'planned')?.plan as Plan;
+  class Declining {
+    readonly plan = plan;
+    readonly #answer = false;
+    async approve(): Promise<boolean> {
+      return this.#answer;
+    }
+  }
+  class Dry {
+    readonly plan = plan;
+    get dryRun(): boolean {
+      return true;
+    }
+  }
+  expect((await eventsOf(apply(new Declining()))).at(-1)).toMatchObject({ outcome: 'declined' });
+  expect((await eventsOf(apply(new Dry()))).at(-1)).toMatchObject({ outcome: 'planned' });
+});
