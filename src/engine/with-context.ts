@@ -97,8 +97,31 @@ function openContext<Options extends OperationOptions>(
   const signal = options.signal === undefined ? left : AbortSignal.any([left, options.signal]);
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
-  // A spread leaves out the methods and getters of a class. Without these, a plan would run unasked or unsaved.
-  const { dryRun = false, approve, savePlan, restartNode } = options;
-  const given = { ...options, dryRun, approve: approve?.bind(options), savePlan, restartNode };
-  return { ...given, pool, clock, random, pace, job, jobId, signal, joinTimeoutMs, emit, elapsedMs };
+  return {
+    ...membersOf(options),
+    pool,
+    clock,
+    random,
+    pace,
+    job,
+    jobId,
+    signal,
+    joinTimeoutMs,
+    emit,
+    elapsedMs,
+  };
+}
+
+/** A spread alone leaves out the methods and getters of a class, and a plan would then run unasked or unsaved. */
+function membersOf<Options extends object>(options: Options): Options {
+  const members = { ...options };
+  let holder: object | null = options;
+  for (; holder !== null && holder !== Object.prototype; holder = Reflect.getPrototypeOf(holder)) {
+    for (const name of Object.getOwnPropertyNames(holder)) {
+      if (name === 'constructor' || name === '__proto__') continue;
+      const value: unknown = Reflect.get(options, name);
+      Reflect.set(members, name, typeof value === 'function' ? value.bind(options) : value);
+    }
+  }
+  return members;
 }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { withContext } from '../../src/engine/with-context.ts';
 import { apply, type Plan, reshard, type TribEvent } from '../../src/index.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { startCluster } from '../../src/testing/index.ts';
@@ -39,4 +40,25 @@ it('obeys options that are methods and getters of a class', async () => {
   }
   expect((await eventsOf(apply(new Declining()))).at(-1)).toMatchObject({ outcome: 'declined' });
   expect((await eventsOf(apply(new Dry()))).at(-1)).toMatchObject({ outcome: 'planned' });
+});
+
+it('passes on every member of a class, with the instance as `this`', async () => {
+  class Options {
+    readonly dryRun = false;
+    readonly #name = 'private';
+    get name(): string {
+      return this.#name;
+    }
+    describe(): string {
+      return this.#name;
+    }
+  }
+  const seen: string[] = [];
+  await eventsOf(
+    withContext(new Options(), async function* (context) {
+      seen.push(context.name, context.describe());
+      yield* [];
+    }),
+  );
+  expect(seen).toEqual(['private', 'private']);
 });
