@@ -15,7 +15,7 @@ function allowUnknownUser() {
   }
 }
 
-if (first === '--version' || first === '-v') {
+if (['--version', '-v', 'version'].includes(first)) {
   const { name, version } = require('../package.json');
   process.stdout.on('error', ({ code, message }) => {
     if (code === 'EPIPE') return;

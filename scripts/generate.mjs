@@ -85,7 +85,7 @@ function commandsPage({ commands }) {
     '# Commands',
     '<!-- Generated from the commands by scripts/generate.mjs. -->',
     `Creating, resharding and checking are tested on ${testedServers()} and the bundled node; [the other commands on some of them](../CONTRIBUTING.md#servers).`,
-    'A node is given as `host:port` or, if the cluster is known, as its id or a prefix of it.',
+    '[Command line](command-line.md) says how to name a cluster and its nodes.',
     'A duration takes a unit (`500ms`, `5s`, `2m`, `1h30m`); `MS` and `SECONDS` say what a bare number means.',
     [
       '| command | |',

@@ -5,16 +5,18 @@
 
 import type { Command } from '@oclif/core/command';
 import { BareCommand } from './cli/base-command.ts';
-import { givenPasswords } from './cli/connection.ts';
+import { givenPasswords, valuedConnectionFlags } from './cli/connection.ts';
 import type { Dialect } from './cli/dialects/dialect.ts';
 import { isRedisCli, type Translation, translateRedisCli } from './cli/dialects/redis-cli.ts';
 import { translateRedisTrib } from './cli/dialects/redis-trib.ts';
 import { secretsOf } from './cli/environment.ts';
+import { commandFirst, meantCommand } from './cli/habits.ts';
 import { surviveHangup } from './cli/interrupts.ts';
 import { commandOptions } from './cli/oclif-config.ts';
 import { failureOf, reportFailure } from './cli/report-error.ts';
 import { modeOfWords } from './cli/session.ts';
 import { exitAfterOutput, guardStreams } from './cli/standard-streams.ts';
+import { advice } from './core/advice.ts';
 import { exitCodes, TribError } from './core/errors.ts';
 import { commands } from './operations/index.ts';
 
@@ -23,13 +25,15 @@ export { commands };
 /** `root` is the folder of this package. Exits the process after all output is written. */
 export async function main(root: string): Promise<void> {
   const words = process.argv.slice(2);
-  if (words[0] === 'sync') surviveHangup();
+  if (commandFirst(words, valuedConnectionFlags)[0] === 'sync') surviveHangup();
   guardStreams();
   reportCrashes(words);
   try {
     const { argv, dialect }: Translation = isRedisCli(words)
       ? await ofRedisCli(words)
-      : { argv: translateRedisTrib(words, process.stdin.isTTY === true) };
+      : {
+          argv: translateRedisTrib(commandFirst(words, valuedConnectionFlags), process.stdin.isTTY === true),
+        };
     if (argv.length > 0 || words.length === 0) await runCommand(argv, root, dialect);
   } catch (error) {
     await report(error, words);
@@ -60,16 +64,11 @@ async function runCommand(
 ): Promise<void> {
   const end = argv.indexOf('--');
   const words = end < 0 ? argv : argv.slice(0, end);
-  const asksHelp = argv.length === 0 || argv[0] === 'help' || words.includes('--help');
-  const [name, ...rest] = asksHelp ? words.filter((word) => word !== 'help' && !word.startsWith('-')) : argv;
-  const load =
-    name !== undefined && Object.hasOwn(commands, name) ? commands[name as keyof typeof commands] : undefined;
-  if (name !== undefined && load === undefined) throw await unknownCommand(name, Object.keys(commands));
-  if (asksHelp || name === undefined || load === undefined) {
-    const { showHelp } = await import('./cli/help.ts');
-    await showHelp(name, root);
-    return;
-  }
+  const [name = '--help', ...rest] = argv;
+  if (name === 'help' || name === '-h' || name === '--help' || words.includes('--help'))
+    return help(words, root);
+  const load = Object.hasOwn(commands, name) ? commands[name as keyof typeof commands] : undefined;
+  if (load === undefined) throw unknownCommand(name);
   const Found: Command.Class = await load();
   Found.id = name;
   BareCommand.dialect = dialect;
@@ -93,10 +92,18 @@ async function allInput(): Promise<string> {
   return Buffer.concat(chunks).toString();
 }
 
-async function unknownCommand(name: string, known: readonly string[]): Promise<TribError> {
-  const { suggestionFor } = await import('./core/suggest.ts');
-  const meant = suggestionFor(name, known);
-  return new TribError('usage', `Unknown command "${name}".`, {
-    hint: `${meant === undefined ? '' : `Did you mean \`trib ${meant}\`?\n`}See: trib --help`,
+/** `trib help COMMAND` has more than `trib COMMAND --help`. */
+async function help(words: readonly string[], root: string): Promise<void> {
+  const name = words.find((word) => word !== 'help' && !word.startsWith('-'));
+  const { showHelp } = await import('./cli/help.ts');
+  if (!(await showHelp(name, root, words[0] === 'help'))) throw unknownCommand(name ?? '');
+}
+
+function unknownCommand(name: string): TribError {
+  const meant = meantCommand(name, Object.keys(commands));
+  // The value of a flag may be a password.
+  const message = name.startsWith('-') ? 'Missing COMMAND.' : `Unknown command "${name}".`;
+  return new TribError('usage', message, {
+    hint: `${meant === undefined ? '' : `Did you mean ${advice`trib ${meant}`}?\n`}See: ${advice`trib --help`}`,
   });
 }

@@ -1,6 +1,8 @@
 /** Prompts for a password: without echo on a terminal, as the next line of a pipe otherwise. */
+
 import { TribError } from '../core/errors.ts';
 import { nextInputLine } from './input-lines.ts';
+import { inquire } from './inquire.ts';
 
 /** `flag` is the flag that requested the prompt. Throws a TribError ("usage") if no password is given. */
 export async function askPassword(question: string, flag: string): Promise<string> {
@@ -11,8 +13,5 @@ export async function askPassword(question: string, flag: string): Promise<strin
 
 /** Prompts on standard error, since standard output may be redirected. */
 async function askOnTerminal(question: string): Promise<string> {
-  const { inquirer } = await import('./inquirer.ts');
-  const prompt = inquirer.createPromptModule({ output: process.stderr });
-  const { password } = await prompt([{ type: 'password', name: 'password', message: question, mask: '*' }]);
-  return String(password);
+  return String(await inquire({ type: 'password', message: question, mask: '*' }, process.stderr));
 }

@@ -2,9 +2,12 @@
  * Asks the operator: with inquirer on a terminal, otherwise from the lines of a pipe, as scripts for redis-trib and
  * redis-cli answer. A missing answer is a usage error.
  */
+
 import { TribError } from '../core/errors.ts';
 import { nextInputLine } from './input-lines.ts';
+import { inquire } from './inquire.ts';
 import type { Session } from './session.ts';
+import { printable } from './style.ts';
 
 export interface Choice {
   readonly name: string;
@@ -25,36 +28,33 @@ export class Asker {
   /** True only for "yes". */
   async confirm(question: string, onPipe = question.replace(/\?$/, ' (yes/no)? ')): Promise<boolean> {
     if (!this.onTerminal) return (await this.line(onPipe, '--yes')) === 'yes';
-    const { inquirer } = await import('./inquirer.ts');
-    const { answer } = await inquirer.prompt([
-      { type: 'confirm', name: 'answer', message: question, default: false },
-    ]);
+    const answer = await inquire({ type: 'confirm', message: printable(question), default: false });
     return answer === true;
   }
 
   /** Asks on a terminal until `problemWith` accepts the text. */
   async text(question: string, problemWith: (text: string) => string | undefined): Promise<string> {
-    const { inquirer } = await import('./inquirer.ts');
     const validate = (text: string): string | true => problemWith(text.trim()) ?? true;
-    const { answer } = await inquirer.prompt([
-      { type: 'input', name: 'answer', message: question, validate },
-    ]);
+    const answer = await inquire({ type: 'input', message: printable(question), validate });
     return String(answer).trim();
   }
 
   async one(question: string, choices: readonly Choice[]): Promise<string> {
-    const { inquirer } = await import('./inquirer.ts');
-    const { answer } = await inquirer.prompt([
-      { type: 'select', name: 'answer', message: question, choices: [...choices] },
-    ]);
+    const answer = await inquire({
+      type: 'select',
+      message: printable(question),
+      choices: choices.map(printableChoice),
+    });
     return String(answer);
   }
 
   async some(question: string, choices: readonly Choice[]): Promise<string[]> {
-    const { inquirer } = await import('./inquirer.ts');
-    const { answer } = await inquirer.prompt([
-      { type: 'checkbox', name: 'answer', message: question, choices: [...choices], required: true },
-    ]);
+    const answer = await inquire({
+      type: 'checkbox',
+      message: printable(question),
+      choices: choices.map(printableChoice),
+      required: true,
+    });
     return Array.isArray(answer) ? answer.map(String) : [];
   }
 
@@ -72,4 +72,8 @@ export class Asker {
     }
     return line.trim();
   }
+}
+
+function printableChoice({ name, value }: Choice): Choice {
+  return { name: printable(name), value };
 }

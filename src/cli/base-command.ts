@@ -3,19 +3,27 @@
 import { Command } from '@oclif/core/command';
 import { boolean } from '@oclif/core/flags';
 import type { Input } from '@oclif/core/interfaces';
-import type { Endpoint } from '../protocol/text/addresses.ts';
-import { accessOf, type ConnectionFlags, connectionFlags, givenPasswords } from './connection.ts';
+import type { Sides } from './advised-access.ts';
+import {
+  accessOf,
+  type ConnectionFlags,
+  connectionFlags,
+  givenPasswords,
+  type Others,
+} from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { secretsOf } from './environment.ts';
 import type { FlagsOf } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { failureOf, reportFailure } from './report-error.ts';
-import { modeOfWords, processSession, type Session } from './session.ts';
-import { translateUsageError } from './usage-error.ts';
+import { type NamedCluster, noCluster } from './seeds.ts';
+import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
+import { asksForHelp, translateUsageError } from './usage-error.ts';
 
 export const outputFlags = {
   json: boolean({ summary: 'Print one JSON document.', helpGroup: 'GLOBAL', exclusive: ['events'] }),
   events: boolean({ summary: 'Print each event as a line of JSON as it happens.', helpGroup: 'GLOBAL' }),
+  quiet: boolean({ char: 'q', summary: 'Print only warnings, errors and the result.', helpGroup: 'GLOBAL' }),
   'no-color': boolean({ summary: 'Turn off colours, as NO_COLOR does.', helpGroup: 'GLOBAL' }),
 };
 
@@ -25,6 +33,7 @@ export abstract class BareCommand extends Command {
   /** Set by main.ts if the command line was one for redis-cli. */
   declare static dialect: Dialect | undefined;
   protected readonly dialect = BareCommand.dialect;
+  #sides: Sides | undefined;
 
   /** Parses the command line. `words` are its arguments in order; `given` names the flags that are not defaults. */
   protected async read<Own extends object, Base extends object>(
@@ -38,22 +47,49 @@ export abstract class BareCommand extends Command {
       flags,
       words: raw.flatMap((token) => (token.type === 'arg' ? token.input : [])),
       given: new Set(raw.flatMap((token) => (token.type === 'flag' ? token.flag : []))),
+      /** The argument right after the value of --from, which may be meant as another value. */
+      afterFrom: raw.find(
+        (token, at) => token.type === 'arg' && Reflect.get(raw[at - 1] ?? {}, 'flag') === 'from',
+      )?.input,
     };
   }
 
-  /** Opens the session of this run. `endpoints` and `sources` are as for `accessOf`. */
+  /** Opens the session of this run, and says which cluster it is about if no argument does. */
   protected async session(
     flags: FlagsOf<typeof outputFlags> & ConnectionFlags,
-    endpoints: readonly Endpoint[] = [],
-    sources?: readonly Endpoint[],
+    cluster: NamedCluster = noCluster,
+    others?: Others,
   ): Promise<Session> {
     const mode = flags.json ? 'json' : flags.events ? 'events' : 'human';
-    return processSession(mode, !flags['no-color'], await accessOf(flags, endpoints, sources), this.dialect);
+    const access = await accessOf(flags, cluster, others);
+    this.#sides = access.sides;
+    const session = processSession(
+      { mode, colour: !flags['no-color'], isQuiet: flags.quiet },
+      access,
+      this.dialect,
+    );
+    if (cluster.origin !== undefined) writeCluster(session);
+    return session;
+  }
+
+  /** Opens the session of a command that connects to no node. */
+  protected outputSession({
+    json,
+    events,
+    quiet,
+    'no-color': noColor,
+  }: FlagsOf<typeof outputFlags>): Promise<Session> {
+    return this.session({ json, events, quiet, 'no-color': noColor });
   }
 
   protected override async catch(error: unknown): Promise<void> {
+    if (asksForHelp(error, this.argv)) {
+      const { showHelp } = await import('./help.ts');
+      await showHelp(this.id, this.config.options.root);
+      return;
+    }
     const secrets = [...givenPasswords, ...secretsOf(process.env)];
-    const failure = failureOf(translateUsageError(error, this.id ?? ''), secrets);
+    const failure = failureOf(translateUsageError(error, this.id ?? ''), secrets, this.#sides);
     await reportFailure(failure, modeOfWords(this.argv), this.dialect);
   }
 }

@@ -1,13 +1,16 @@
-/** Turns flags, addresses and the environment into the settings with which a command connects to nodes. */
+/** Turns flags, addresses, profiles and the environment into the settings with which a command connects to nodes. */
 import { boolean, string } from '@oclif/core/flags';
 import type { OperationOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
-import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
-import { passwordOf } from './environment.ts';
+import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
+import type { Side, Sides } from './advised-access.ts';
+import { passwordOf, SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
 import { type FlagsOf, seconds } from './flags.ts';
-import { proxyOf, proxyWords } from './proxy-flags.ts';
-import { type SourceFlags, sourceCredentialsOf } from './source-flags.ts';
-import { tlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
+import { proxyOf } from './proxy-flags.ts';
+import type { NamedCluster } from './seeds.ts';
+import { type Settings, settingsIn } from './settings.ts';
+import type { SourceFlags } from './source-flags.ts';
+import { tlsFlags, tlsOf } from './tls-flags.ts';
 
 /** Longest setTimeout delay. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
@@ -18,6 +21,11 @@ export const passwordFlags = {
     summary: 'Password for the nodes; safer in REDISCLI_AUTH or VALKEYCLI_AUTH.',
     helpGroup: 'GLOBAL',
     helpValue: 'PASSWORD',
+  }),
+  'pass-command': string({
+    summary: 'Shell command that prints the password; run again if a login is refused.',
+    helpGroup: 'GLOBAL',
+    helpValue: 'COMMAND',
   }),
   user: string({ summary: 'ACL user for the nodes.', helpGroup: 'GLOBAL', helpValue: 'NAME' }),
   askpass: boolean({
@@ -42,48 +50,60 @@ export const connectionFlags = {
   ...tlsFlags,
 };
 
+/** Those that take a value, with their dashes. */
+export const valuedConnectionFlags: ReadonlySet<string> = new Set([
+  '-a',
+  ...Object.entries(connectionFlags).flatMap(([name, { type }]) => (type === 'option' ? `--${name}` : [])),
+]);
+
 /** A command has only the flags that affect it: one that contacts no nodes has no password or TLS flags. */
 export type ConnectionFlags = Partial<FlagsOf<typeof connectionFlags>> & SourceFlags;
 
 export interface Access {
-  readonly connection: Pick<OperationOptions, 'credentials' | 'sourceCredentials' | 'tls' | 'client'>;
-  /** Connection flags of this run, for command lines that trib suggests. They never contain a password. */
-  readonly accessWords: readonly string[];
+  readonly connection: Pick<
+    OperationOptions,
+    'credentials' | 'sourceCredentials' | 'tls' | 'sourceTls' | 'client'
+  >;
+  readonly cluster: NamedCluster;
+  /** For the commands that trib advises. They never contain a password. */
+  readonly sides: Sides;
+}
+
+/** What a command connects to besides its cluster. */
+export interface Others {
+  /** Nodes that are to join. */
+  readonly newNodes?: readonly Endpoint[];
+  readonly source?: NamedCluster | undefined;
+  /** The command has no TLS flags for its source, which gets those of the cluster unless it has a profile. */
+  readonly sharesTls?: boolean;
 }
 
 /** The passwords of this run, to remove them from errors. */
 export const givenPasswords: string[] = [];
 
-/**
- * A password in an address counts if no flag gives one. `sources`: the given addresses of the source, for a command that
- * reads from one. Opens no connection.
- */
+/** Opens no connection. Throws a TribError. */
 export async function accessOf(
   flags: ConnectionFlags,
-  endpoints: readonly Endpoint[],
-  sources?: readonly Endpoint[],
+  cluster: NamedCluster,
+  others: Others = {},
 ): Promise<Access> {
-  const proxy = proxyOf('--proxy', flags.proxy);
-  const sourceProxy = proxyOf('--from-proxy', sources && flags['from-proxy']);
-  givenPasswords.push(...[proxy, sourceProxy].flatMap((each) => each?.password ?? []));
-  const byUrl = endpoints.some(({ tls }) => tls);
-  const tls = await tlsOf(flags, byUrl);
-  const credentials = await credentialsOf(flags, endpoints);
-  if (credentials !== undefined) givenPasswords.push(credentials.password);
-  const sourceCredentials = sources && (await sourceCredentialsOf(flags, sources[0]));
-  if (sourceCredentials !== undefined) givenPasswords.push(sourceCredentials.password);
-  const connectTimeout = flags['connect-timeout'];
+  const { newNodes = [], source, sharesTls = false } = others;
+  const own = await reach(flags, cluster, newNodes, '');
+  const from = source && (await reach(flags, source, [], 'from-'));
+  const connectTimeout = own.side.settings['connect-timeout'] ?? from?.side.settings['connect-timeout'];
   const timeout = connectTimeout !== undefined && { connectTimeoutMs: connectTimeoutMsOf(connectTimeout) };
+  const hasOwnTls = from !== undefined && (!sharesTls || source?.profile !== undefined);
+  const onlyMembers = own.side.profile !== undefined && { onlyMembers: true };
   return {
-    connection: { credentials, sourceCredentials, tls, client: { proxy, sourceProxy, ...timeout } },
-    accessWords: [
-      ...(connectTimeout === undefined ? [] : ['--connect-timeout', String(connectTimeout)]),
-      ...proxyWords('--proxy', proxy),
-      ...proxyWords('--from-proxy', sourceProxy),
-      ...userWords('--user', credentials),
-      ...userWords('--from-user', sourceCredentials),
-      ...tlsWords(flags, byUrl),
-    ],
+    connection: {
+      credentials: own.credentials,
+      sourceCredentials: from?.credentials,
+      tls: own.tls,
+      sourceTls: hasOwnTls ? (from.tls ?? false) : undefined,
+      client: { proxy: own.proxy, sourceProxy: from?.proxy, ...timeout, ...onlyMembers },
+    },
+    cluster,
+    sides: { cluster: own.side, source: from?.side },
   };
 }
 
@@ -91,27 +111,77 @@ function connectTimeoutMsOf(seconds: number): number {
   return seconds === 0 ? LONGEST_TIMER_MS : Math.max(1, Math.round(seconds * 1000));
 }
 
-function userWords(flag: string, credentials: Credentials | undefined): string[] {
-  const user = credentials?.username;
-  return user === undefined ? [] : [flag, user];
+type Prefix = '' | 'from-';
+
+/** The settings of the cluster or of the source. Flags override the profile. */
+async function reach(
+  flags: ConnectionFlags,
+  { seeds, profile }: NamedCluster,
+  newNodes: readonly Endpoint[],
+  prefix: Prefix,
+) {
+  const endpoints = [...newNodes, ...seeds];
+  const given = { ...settingsIn(flags, prefix), ...(endpoints.some(({ tls }) => tls) && { tls: true }) };
+  const settings = { ...profile?.settings, ...given };
+  const proxy = proxyOf(`--${prefix}proxy`, settings.proxy);
+  if (proxy?.password !== undefined) givenPasswords.push(proxy.password);
+  const tls = await tlsOf(settings, `--${prefix}`);
+  const [credentials, origin] = await credentialsOf(flags, settings, endpoints, prefix);
+  if (credentials !== undefined) givenPasswords.push(credentials.password);
+  const command = settings['pass-command'];
+  // `echo PASSWORD` must not be repeated.
+  const isRepeatable = origin === 'command' && !command?.includes(credentials?.password ?? '');
+  const login = { user: credentials?.username, 'pass-command': isRepeatable ? command : undefined };
+  const besides = {
+    ...given,
+    user: login.user === profile?.settings.user ? undefined : login.user,
+    'pass-command': given['pass-command'] && login['pass-command'],
+  };
+  // In another shell, TRIB_DIR may make @local another cluster.
+  const isNamed = profile !== undefined && profile.name !== 'local';
+  const side: Side = {
+    addresses: (isNamed || profile === undefined ? seeds : seeds.slice(0, 1)).map(formatAddress),
+    profile: isNamed
+      ? { name: profile.name, addresses: profile.addresses.map(formatAddress), besides }
+      : undefined,
+    settings: { ...settings, ...login },
+    password: origin === 'command' ? (isRepeatable ? undefined : 'typed') : origin,
+  };
+  return { credentials, tls, proxy, side };
 }
 
-/** Precedence as in redis-cli: --askpass, --pass, an address, the environment. */
+/** Precedence: --askpass, --pass, an address, --pass-command, the environment. */
 async function credentialsOf(
   flags: ConnectionFlags,
+  { user: username, 'pass-command': command }: Settings,
   endpoints: readonly Endpoint[],
-): Promise<Credentials | undefined> {
-  if (flags.askpass) {
+  prefix: Prefix,
+): Promise<[Credentials, 'typed' | 'command' | 'environment'] | []> {
+  if (flags[`${prefix}askpass`]) {
     const { askPassword } = await import('./ask-password.ts');
-    return { username: flags.user, password: await askPassword('Please input password:', '--askpass') };
+    const question = `Please input ${prefix === '' ? '' : 'import source node '}password:`;
+    return [{ username, password: await askPassword(question, `--${prefix}askpass`) }, 'typed'];
   }
-  if (flags.pass !== undefined && flags.pass !== '') return { username: flags.user, password: flags.pass };
+  const typed = flags[`${prefix}pass`];
+  if (typed) return [{ username, password: typed }, 'typed'];
   const inAddress = endpoints.find(({ credentials }) => credentials !== undefined)?.credentials;
-  if (inAddress !== undefined) return { ...inAddress, username: inAddress.username ?? flags.user };
-  const password = passwordOf(process.env);
-  if (password !== undefined) return { username: flags.user, password };
-  if (flags.user === undefined || flags.user === 'default') return undefined;
-  throw new TribError('usage', '--user needs a password.', {
-    hint: 'Set REDISCLI_AUTH, or use --askpass or --pass.',
-  });
+  if (inAddress !== undefined) return [{ ...inAddress, username: inAddress.username ?? username }, 'typed'];
+  if (command !== undefined) {
+    const { credentialsByCommand } = await import('./pass-command.ts');
+    const remember = (password: string): void => void givenPasswords.push(password);
+    return [await credentialsByCommand(username, command, `--${prefix}pass-command`, remember), 'command'];
+  }
+  const password = (prefix === '' ? passwordOf : sourcePasswordOf)(process.env);
+  if (password !== undefined) return [{ username, password }, 'environment'];
+  // --from-user alone has always been accepted.
+  if (username === undefined || username === 'default' || (flags['from-user'] === username && prefix !== ''))
+    return [];
+  const variable = prefix === '' ? 'REDISCLI_AUTH' : SOURCE_PASSWORD;
+  throw new TribError(
+    'usage',
+    `${flags[`${prefix}user`] === undefined ? `The user "${username}"` : '--user'} needs a password.`,
+    {
+      hint: `Set ${variable}, or use --${prefix}askpass, --${prefix}pass or --${prefix}pass-command.`,
+    },
+  );
 }

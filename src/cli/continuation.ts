@@ -1,7 +1,7 @@
 /** Finds what is left of an interrupted plan and the command line that continues it, without passwords. */
 
 import { seedsOf } from '../cluster/remedy.ts';
-import { shellWord } from '../core/shell-words.ts';
+import { commandLine } from '../core/advice.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 
@@ -24,16 +24,16 @@ export function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
 }
 
 /**
- * Applies the plan again, from its file or from the journal; finished steps are skipped. `accessWords` are the
- * connection flags of this run. `journalCommand` is "fix" if the plan could not be saved.
+ * Applies the plan again, from its file or from the journal; finished steps are skipped. `journalCommand` is "fix" if
+ * the plan could not be saved.
  */
 export function commandToContinue(
   plan: Plan,
   planFile: string | undefined,
-  accessWords: readonly string[],
+  flags: readonly string[],
   journalCommand: 'resume' | 'fix' = 'resume',
 ): string {
-  const command =
-    planFile === undefined ? `${journalCommand} ${seedsOf(plan)}` : `apply ${shellWord(planFile)}`;
-  return ['trib', command, '--yes', ...accessWords.map(shellWord)].join(' ');
+  return planFile === undefined
+    ? commandLine`trib ${journalCommand} ${seedsOf(plan)} --yes ${flags}`
+    : commandLine`trib apply ${planFile} --yes ${flags}`;
 }

@@ -11,14 +11,17 @@ export type FlagsOf<Flags> = Pick<InferredFlags<Flags>, keyof Flags & keyof Infe
 
 /** A whole number within bounds. Throws a TribError ("usage"). */
 export const wholeNumber = custom<number, { min: number; max: number }>({
-  parse: async (input, _, { min, max, name }) => {
-    const value = Number(input);
-    if (!/^\s*\d+\s*$/.test(input) || value < min || value > max) {
-      throw new TribError('usage', `--${name} takes a whole number from ${min} to ${max}, not "${input}".`);
-    }
-    return value;
-  },
+  parse: async (input, _, flag) => parseWholeNumber(input, flag),
 });
+
+export function parseWholeNumber(
+  input: string,
+  { name, min, max }: { name: string; min: number; max: number },
+): number {
+  const value = Number(input);
+  if (/^\s*\d+\s*$/.test(input) && value >= min && value <= max) return value;
+  throw new TribError('usage', `--${name} takes a whole number from ${min} to ${max}, not "${input}".`);
+}
 
 /** A number within bounds, with decimals or without. Throws a TribError ("usage"). */
 export const decimalNumber = custom<number, { min: number; max: number }>({

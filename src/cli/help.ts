@@ -1,8 +1,10 @@
 /**
- * Formats the help: `trib --help` lists commands in groups, and the help of a command begins with examples, since
- * most users look for a line to copy.
+ * Formats the help. `trib COMMAND --help` is short: examples, since most users look for a line to copy, and the command's
+ * own flags. `trib help COMMAND` adds the description and all flags, and `trib help TOPIC` has the flags that commands share.
  */
+import type { Command } from '@oclif/core/command';
 import { CommandHelp, Help } from '@oclif/core/help';
+import { type HelpTopic, helpTopics } from './help-topics.ts';
 import { loadConfig } from './oclif-config.ts';
 
 const titles = {
@@ -20,6 +22,13 @@ export type HelpGroup = { readonly name: keyof typeof titles; readonly position:
 
 const first = ['EXAMPLES', 'USAGE', 'DESCRIPTION'];
 
+const firstSteps = [
+  ['trib up --detach', 'Start a cluster on this machine.'],
+  ['trib check', 'Check it; another one: trib check HOST:PORT'],
+  ['trib COMMAND --help', 'Show the examples and flags of a command.'],
+  ['trib help TOPIC', `Topics: ${Object.keys(helpTopics).join(', ')}.`],
+];
+
 class ExamplesFirst extends CommandHelp {
   protected override sections(): ReturnType<CommandHelp['sections']> {
     const rank = ({ header }: { readonly header: string }): number => {
@@ -28,30 +37,93 @@ class ExamplesFirst extends CommandHelp {
     };
     return super.sections().sort((a, b) => rank(a) - rank(b));
   }
+
+  /** Examples are copied, so they are not wrapped. */
+  protected override examples(): string {
+    return '';
+  }
 }
 
 class TribHelp extends Help {
   protected override readonly CommandHelpClass = ExamplesFirst;
 
+  /** The first steps come last, because the end of the list is what stays on the screen. */
   protected override formatCommands(commands: Parameters<Help['formatCommands']>[0]): string {
     const width = Math.max(...commands.map(({ id }) => id.length));
     const groupOf = ({ group }: Record<string, unknown>) =>
       (group ?? { name: 'more', position: 0 }) as HelpGroup;
-    return Object.entries(titles)
-      .map(([name, title]) => {
-        const rows = commands
-          .filter((command) => groupOf(command).name === name)
-          .sort((a, b) => groupOf(a).position - groupOf(b).position)
-          .map(({ id, summary }) => [id.padEnd(width), summary]);
-        const list = this.renderList(rows, { indentation: 2, spacer: '\n', stripAnsi: this.opts.stripAnsi });
-        return this.section(title, list);
-      })
-      .join('\n\n');
+    const groups = Object.entries(titles).map(([name, title]) => {
+      const rows = commands
+        .filter((command) => groupOf(command).name === name)
+        .sort((a, b) => groupOf(a).position - groupOf(b).position)
+        .map(({ id, summary }) => [id.padEnd(width), summary]);
+      return this.#list(title, rows);
+    });
+    return [...groups, this.#list('GET STARTED', firstSteps)].join('\n\n');
+  }
+
+  commandHelp(command: Command.Loadable, isFull: boolean): string {
+    const { id, summary = '', examples = [] } = command;
+    const flags = Object.values(command.flags).filter(({ hidden }) => hidden !== true);
+    const topics = new Set(flags.flatMap((flag) => topicOf(flag) ?? []));
+    const lines = examples.map(
+      (example) => `  $ ${this.render(String(example).replace('<%= command.id %>', id))}`,
+    );
+    const own = flags.filter((flag) => topicOf(flag) === undefined);
+    const more = [
+      [`trib help ${id}`, 'The description, and all flags.'],
+      ...(topics.size === 0 ? [] : [['trib help TOPIC', `Shared flags: ${[...topics].sort().join(', ')}.`]]),
+    ];
+    const sections = isFull
+      ? [this.formatCommand(command)]
+      : [
+          this.section('USAGE', this.wrap(`$ trib ${command.usage ?? id}`)),
+          ...(own.length === 0 ? [] : [this.#list('FLAGS', own.map(flagRow))]),
+          this.#list('MORE', more),
+        ];
+    return [this.wrap(summary), ['EXAMPLES', ...lines].join('\n'), ...sections].join('\n\n');
+  }
+
+  topic({ text, flags }: HelpTopic): string {
+    const rows = Object.entries(flags).map(([name, flag]) => flagRow({ ...flag, name }));
+    return [this.wrap(text), this.#list('FLAGS', rows)].join('\n\n');
+  }
+
+  #list(title: string, rows: (string | undefined)[][]): string {
+    return this.section(
+      title,
+      this.renderList(rows, { indentation: 2, spacer: '\n', stripAnsi: this.opts.stripAnsi }),
+    );
   }
 }
 
-/** Prints the help of a command, or the list of commands. */
-export async function showHelp(command: string | undefined, root: string): Promise<void> {
+type Flag = HelpTopic['flags'][string] & { readonly name: string };
+
+/** A command may have a flag of its own with the name of a shared one. */
+function topicOf({ name, summary }: Flag): string | undefined {
+  return Object.entries(helpTopics).find(([, { flags }]) => flags[name]?.summary === summary)?.[0];
+}
+
+function flagRow({ name, char, type, helpValue, options, allowNo, summary, default: usual }: Flag): string[] {
+  const value = type === 'boolean' ? '' : ` ${helpValue ?? options?.join('|')}`;
+  const note = type === 'boolean' || usual === undefined ? '' : ` Default: ${usual}.`;
+  return [
+    `${char === undefined ? '' : `-${char}, `}--${allowNo ? '[no-]' : ''}${name}${value}`,
+    `${summary}${note}`,
+  ];
+}
+
+/** Prints the help of a command or a topic, or the list of commands. Returns false for an unknown name. */
+export async function showHelp(name: string | undefined, root: string, isFull = false): Promise<boolean> {
   const config = await loadConfig(root);
-  await new TribHelp(config).showHelp(command === undefined ? [] : [command]);
+  const help = new TribHelp(config);
+  if (name === undefined) {
+    await help.showHelp([]);
+    return true;
+  }
+  const command = config.findCommand(name);
+  const topic = Object.entries(helpTopics).find(([known]) => known === name)?.[1];
+  const text = command === undefined ? topic && help.topic(topic) : help.commandHelp(command, isFull);
+  if (text !== undefined) process.stdout.write(`${text}\n`);
+  return text !== undefined;
 }

@@ -5,7 +5,6 @@
  */
 
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
@@ -19,6 +18,7 @@ import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import { folderOfTrib } from './home-folders.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
 
@@ -37,8 +37,7 @@ export class Journal {
 
   /** The folder is in XDG_STATE_HOME, by default ~/.local/state. */
   constructor(env: NodeJS.ProcessEnv = process.env) {
-    const state = env['XDG_STATE_HOME'] || defaultStateFolder();
-    this.dir = state && join(state, 'trib');
+    this.dir = folderOfTrib('XDG_STATE_HOME', env);
   }
 
   /** Returns the file, or the reason if it cannot be written. */
@@ -131,17 +130,6 @@ export class Journal {
       expectSystemError(error);
       return [];
     }
-  }
-}
-
-function defaultStateFolder(): string | undefined {
-  try {
-    const home = homedir();
-    return home === '' ? undefined : join(home, '.local', 'state');
-  } catch (error) {
-    expectSystemError(error);
-    // HOME is not set, and the user ID is not in the password file.
-    return undefined;
   }
 }
 

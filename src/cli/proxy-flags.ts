@@ -1,7 +1,7 @@
 /** Parses --proxy and --from-proxy. */
 import type { SocksProxy } from '../client/proxy.ts';
 import { TribError } from '../core/errors.ts';
-import { formatAddress, parseEndpoint } from '../protocol/text/addresses.ts';
+import { parseEndpoint } from '../protocol/text/addresses.ts';
 
 /** Throws a TribError ("usage") that does not repeat the value, which may contain a password. */
 export function proxyOf(flag: string, text: string | undefined): SocksProxy | undefined {
@@ -20,9 +20,4 @@ export function proxyOf(flag: string, text: string | undefined): SocksProxy | un
     'usage',
     `${flag} takes socks5://HOST:PORT, such as socks5://127.0.0.1:1080 for ssh -D 1080.`,
   );
-}
-
-/** The flag as words, without the login, for the command line that continues this run. */
-export function proxyWords(flag: string, proxy: SocksProxy | undefined): string[] {
-  return proxy === undefined ? [] : [flag, `socks5://${formatAddress(proxy)}`];
 }

@@ -2,11 +2,14 @@
  * Reports a failure with a hint on standard error, or as JSON with --json and --events. Never prints a stack trace or
  * a password.
  */
+
 import { type ErrorCode, exitCodes, messageOf, TribError } from '../core/errors.ts';
-import { escapeControls } from '../core/escape.ts';
+import { escapeJsonControls } from '../core/escape.ts';
+import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import type { OutputMode } from './session.ts';
 import { areStreamsJoined, writeError } from './standard-streams.ts';
+import { printable } from './style.ts';
 
 export interface Failure {
   readonly code: ErrorCode;
@@ -26,9 +29,12 @@ export function withFields(error: unknown, fields: object | undefined): unknown 
   return error;
 }
 
-/** Converts a thrown value to a failure and removes `secrets` from its texts. */
-export function failureOf(error: unknown, secrets: readonly string[]): Failure {
-  const clean = (text: string): string => escapeControls(redact(text, secrets));
+/** Converts a thrown value to a failure without `secrets`, and adds the access of this run to the commands that it advises. */
+export function failureOf(error: unknown, secrets: readonly string[], sides?: Sides): Failure {
+  const clean = (text: string): string => {
+    const redacted = redact(text, secrets);
+    return sides === undefined ? redacted : messageWithAccess(redacted, sides);
+  };
   if (error instanceof TribError) {
     const { code, message, hint } = error;
     return {
@@ -44,7 +50,7 @@ export function failureOf(error: unknown, secrets: readonly string[]): Failure {
   }
   // Further lines can be a stack or source code.
   const [line = ''] = redact(messageOf(error), secrets).trim().split('\n', 1);
-  const message = `Unexpected error: ${escapeControls(line.slice(0, maxUnexpectedLength))}`;
+  const message = `Unexpected error: ${line.slice(0, maxUnexpectedLength)}`;
   return { code: 'failed', message, hint: undefined };
 }
 
@@ -53,26 +59,30 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
   const exitCode = exitCodes[failure.code];
   process.exitCode = exitCode;
   if (mode === 'human' && dialect !== undefined) writeRefusal(failure, dialect);
-  const data = { code: failure.code, exitCode, message: failure.message, hint: failure.hint };
+  const [message, hint] = [plainMessage(failure.message), failure.hint && plainMessage(failure.hint)];
+  const data = { code: failure.code, exitCode, message, hint };
   if (mode === 'json')
-    process.stdout.write(`${JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2)}\n`);
+    writeJsonText(JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2));
   else if (mode === 'events') {
     const { eventHead } = await import('./views/data.ts');
-    process.stdout.write(`${JSON.stringify({ ...eventHead(), type: 'failed', ...data })}\n`);
+    writeJsonText(JSON.stringify({ ...eventHead(), type: 'failed', ...data }));
   } else if (process.stderr.isTTY === true && process.stderr.columns !== 0) {
     const { failureLines } = await import('./views/terminal/failure.ts');
     writeError(`${failureLines(failure.code, failure.message, failure.hint).join('\n')}\n`);
   } else {
-    const hint = failure.hint === undefined ? '' : `${failure.hint}\n`;
-    writeError(`${failure.message}\n${hint}`);
+    writeError(`${message}\n${hint === undefined ? '' : `${hint}\n`}`);
   }
+}
+
+function writeJsonText(json: string): void {
+  process.stdout.write(`${escapeJsonControls(json)}\n`);
 }
 
 /** Prints the dialect's words for the failure, unless trib's message would repeat them in the same place. */
 function writeRefusal({ message }: Failure, dialect: Dialect): void {
   const refusal = dialect.refusalFor(message);
   if (refusal === undefined || (message.startsWith(refusal.text) && areStreamsJoined())) return;
-  if (refusal.stream === 'stdout') process.stdout.write(`${refusal.text}\n`);
+  if (refusal.stream === 'stdout') process.stdout.write(printable(`${refusal.text}\n`));
   else writeError(`${refusal.text}\n`);
 }
 

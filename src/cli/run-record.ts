@@ -9,6 +9,7 @@ import type { Plan, Step } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
+import { commandWithAccess } from './advised-access.ts';
 import { commandToContinue, slotsLeft, stepsLeft } from './continuation.ts';
 import { SOURCE_PASSWORD } from './environment.ts';
 import type { Journal } from './journal.ts';
@@ -20,8 +21,8 @@ import type { StopTexts } from './views/output.ts';
 function howLines(aim: string, commands: readonly string[], session: Session): string[] {
   if (commands.length === 0) return [];
   const passwords = [
-    ...(session.connection.credentials === undefined ? [] : ['REDISCLI_AUTH']),
-    ...(session.connection.sourceCredentials === undefined ? [] : [SOURCE_PASSWORD]),
+    ...(session.sides.cluster.password === undefined ? [] : ['REDISCLI_AUTH']),
+    ...(session.sides.source?.password === undefined ? [] : [SOURCE_PASSWORD]),
   ];
   const needs = passwords.length === 0 ? '' : `, set ${passwords.join(' and ')} and run`;
   return [`${aim}${needs}:`, `  ${commands.join(' && \\\n  ')}`];
@@ -96,24 +97,28 @@ export class RunRecord {
   whatIsLeft(left: readonly Step[]): string {
     if (this.#texts?.repeat !== undefined) return this.#texts.repeat.whatIsLeft;
     const slots = slotsLeft(left, this.#movedBefore);
-    if (slots > 0) return `Stopped: ${this.#moved.size} slots moved, ${slots} left.`;
+    if (slots > 0) return `Stopped: ${counted(this.#moved.size, 'slot')} moved, ${slots} left.`;
     if (!this.#canResume(left)) return 'Stopped: all changes are made, so there is nothing to resume.';
     return `Stopped: ${counted(left.length, 'step')} left.`;
   }
 
   commandsToContinue(left: readonly Step[]): string[] {
+    return this.#commandsFor(left).map((line) => commandWithAccess(line, this.#session.sides));
+  }
+
+  #commandsFor(left: readonly Step[]): string[] {
     const plan = this.#plan;
     if (plan === undefined || !this.#canResume(left)) return [];
-    const accessWords = [...this.#session.accessWords, ...(this.#texts?.resumeWords ?? [])];
+    const flags = this.#texts?.resumeWords ?? [];
     const file = this.planFile;
     if (file === undefined) {
       const isMove = left.some(({ kind }) => kind === 'move-slots');
-      return isMove ? [commandToContinue(plan, undefined, accessWords, 'fix')] : [];
+      return isMove ? [commandToContinue(plan, undefined, flags, 'fix')] : [];
     }
     // With --yes, resume takes the latest plan for the cluster.
     const isLatest =
       this.#journal.holds(file) && this.#journal.others(file, plan).every((other) => other.file < file);
-    return [commandToContinue(plan, isLatest ? undefined : file, accessWords)];
+    return [commandToContinue(plan, isLatest ? undefined : file, flags)];
   }
 
   /** `trib resume` finds nothing to do if only waits are left, except for nodes that have not formed their cluster. */
@@ -143,10 +148,10 @@ export class RunRecord {
 
   /** "trib resume" alone would find the same conflict again. */
   #howToReplace(error: TribError, plan: Plan): string[] {
-    const { isTerminal, accessWords } = this.#session;
+    const { isTerminal, sides } = this.#session;
     const isMove = this.left.some(({ kind }) => kind === 'move-slots');
     if (!isTerminal || !isMove || !(error instanceof KeysDiffer)) return [];
-    const fix = `${commandToContinue(plan, undefined, accessWords, 'fix')} --replace`;
+    const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }
 }

@@ -12,6 +12,7 @@ import { exitCodes } from '../core/errors.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { messageWithAccess, plainMessage } from './advised-access.ts';
 import { Asker } from './ask.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
@@ -21,7 +22,7 @@ import { PaceKeys } from './pace-keys.ts';
 import { writePlan } from './plan-store.ts';
 import { withFields } from './report-error.ts';
 import { RunRecord } from './run-record.ts';
-import type { Session } from './session.ts';
+import { type Session, writeCluster } from './session.ts';
 import { tolerateLostOutput } from './standard-streams.ts';
 import type { Output, View } from './views/output.ts';
 import { accountNotes, preflightNotes } from './views/safety-notes.ts';
@@ -74,7 +75,10 @@ export class Runner {
     this.#setup = setup;
     this.#record = new RunRecord(planOrigin, session, this.#journal, output.stop);
     this.#interrupts = new Interrupts({
-      texts: output.stop,
+      texts: output.stop && {
+        ...output.stop,
+        stopped: plainMessage(messageWithAccess(output.stop.stopped, session.sides)),
+      },
       show: (text) => {
         this.#view.pause();
         session.writeError(`${text}\n`);
@@ -87,7 +91,7 @@ export class Runner {
       ...changeOptionsOf(flags),
       signal: this.#interrupts.signal,
       pace: this.#pace,
-      savePlan: (plan) => this.#save(plan),
+      savePlan: (plan) => this.#save(this.#withProfiles(plan)),
       approve: asks ? () => this.#confirm(question) : undefined,
     };
   }
@@ -96,7 +100,11 @@ export class Runner {
   async run(events: AsyncIterable<TribEvent>): Promise<void> {
     const session = this.#session;
     const record = this.#record;
-    const view = await viewFor(session, this.#setup.output);
+    const view = await viewFor(
+      session,
+      this.#setup.output,
+      this.options.approve !== undefined || this.options.dryRun,
+    );
     this.#view = view;
     const keys =
       session.canAsk && session.isTerminal
@@ -108,6 +116,7 @@ export class Runner {
         this.#interrupts.saw(event);
         if (this.#interrupts.hasWorkBegun) tolerateLostOutput();
         keys?.saw(event);
+        if (event.type === 'planned') this.#nameProfile();
         record.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
         for (const shown of this.#toShow(event)) view.show(shown);
@@ -130,6 +139,7 @@ export class Runner {
 
   /** Adds what only the command line knows, and words some events as notes for people. */
   #toShow(event: TribEvent): TribEvent[] {
+    if (event.type === 'planned') return [{ ...event, plan: this.#withProfiles(event.plan) }];
     if (event.type === 'interrupted') {
       this.#howToContinue = [this.#record.whatIsLeft(event.left), ...this.#record.howToContinue(event.left)];
       const continueWith = this.#record.commandsToContinue(event.left);
@@ -141,11 +151,28 @@ export class Runner {
     if (event.type === 'preflight') return preflightNotes(event, this.options.dryRun === true);
     if (event.type === 'accounted') {
       if (event.doubt !== undefined) this.#doubts.push(event.doubt);
-      return accountNotes(event);
+      return accountNotes(event, this.#session.isTerminal);
     }
     if (event.type !== 'giving-way' || event.nodes.length === 0 || this.#hasGivenWay) return [event];
     this.#hasGivenWay = true;
     return [note(givingWay(event)), event];
+  }
+
+  /** Once, above the first plan. */
+  #nameProfile(): void {
+    const { profile, origin } = this.#session.cluster;
+    if (profile === undefined || origin !== undefined || this.#record.topology !== undefined) return;
+    this.#view.pause();
+    writeCluster(this.#session);
+  }
+
+  #withProfiles(plan: Plan): Plan {
+    const { cluster, source } = this.#session.sides;
+    return {
+      ...plan,
+      ...(cluster.profile && { profile: cluster.profile.name }),
+      ...(source?.profile && { sourceProfile: source.profile.name }),
+    };
   }
 
   /** Saves the plan in the file of --plan, or else in the journal. */

@@ -1,25 +1,148 @@
-/** Parses the addresses through which a command connects to its cluster. */
+/** Finds the cluster that a command line means: by its addresses, a profile, TRIB_CLUSTER, or the local cluster. */
 import { TribError } from '../core/errors.ts';
-import { type Endpoint, parseEndpoints, splitAddresses, takeEndpoint } from '../protocol/text/addresses.ts';
+import {
+  type Endpoint,
+  parseEndpoint,
+  parseEndpoints,
+  sameAddress,
+  splitAddresses,
+  takeEndpoint,
+} from '../protocol/text/addresses.ts';
+import type { Profile } from './profiles/parse.ts';
 
-/** Parses one or more addresses; the first that answers is used. Throws a TribError ("usage") if there is none. */
-export function seedsOf(words: readonly string[]): readonly Endpoint[] {
-  if (words.length === 0) throw noSeed();
-  return parseEndpoints(words);
+export interface NamedCluster {
+  /** The first that answers is used. */
+  readonly seeds: readonly Endpoint[];
+  readonly profile?: Profile | undefined;
+  /** Present if no argument names the cluster. */
+  readonly origin?: 'TRIB_CLUSTER' | 'trib up' | undefined;
 }
 
-/** Splits the arguments into leading addresses and the rest, for commands that take more than a cluster. */
-export function takeSeeds(words: readonly string[]): {
-  readonly seeds: readonly Endpoint[];
-  readonly rest: readonly string[];
-} {
-  const [first] = words;
-  if (first === undefined) throw noSeed();
-  if (splitAddresses(first).length > 1) return { seeds: parseEndpoints([first]), rest: words.slice(1) };
+/** For commands that may do without a cluster. */
+export const noCluster: NamedCluster = { seeds: [] };
+
+export interface Fallbacks {
+  /** Other arguments that name members of the cluster. */
+  readonly nodes?: readonly (string | undefined)[];
+  /** The command changes nothing, so it may try the local cluster. */
+  readonly onlyReads?: boolean;
+}
+
+export function isProfileName(word: string): boolean {
+  return word.trimStart().startsWith('@');
+}
+
+/** Throws a TribError ("usage") if neither the words nor the fallbacks name a cluster. */
+export async function clusterOf(words: readonly string[], fallbacks: Fallbacks = {}): Promise<NamedCluster> {
+  const cluster = words.length > 0 ? await parseCluster(words) : await impliedCluster(fallbacks);
+  if (cluster === undefined) throw noSeed();
+  return cluster;
+}
+
+/**
+ * Splits the arguments into the cluster and the rest, for commands that take `needed` more. A first argument that is
+ * host:port is always the cluster: with an empty variable behind it, a script must not remove its seed.
+ */
+export async function takeCluster(
+  words: readonly string[],
+  needed: number,
+  fallbacks: Fallbacks = {},
+): Promise<{ readonly cluster: NamedCluster; readonly rest: readonly string[] }> {
+  const [first = ''] = words;
+  if (isProfileName(first) || splitAddresses(first).length > 1)
+    return { cluster: await parseCluster([first]), rest: words.slice(1) };
+  const taken = unlessWrong(() => takeEndpoint(words));
+  if (taken === undefined || (taken.rest.length < needed && !first.includes(':'))) {
+    const cluster = await impliedCluster(fallbacks);
+    if (cluster !== undefined) return { cluster, rest: words };
+    if (words.length === 0 || (taken === undefined && words.length <= needed)) throw noSeed();
+  }
   const { endpoint, rest } = takeEndpoint(words);
-  return { seeds: [endpoint], rest };
+  return { cluster: { seeds: [endpoint] }, rest };
+}
+
+/** Parses addresses, among which one @NAME may stand. Throws a TribError ("usage"). */
+export async function parseCluster(words: readonly string[]): Promise<NamedCluster> {
+  const parts = words.flatMap(splitAddresses);
+  const [name, other] = new Set(parts.filter(isProfileName));
+  if (name === undefined) return { seeds: parseEndpoints(words) };
+  if (other !== undefined) throw new TribError('usage', `${name} and ${other} are two clusters; give one.`);
+  const profile = await findProfile(name.slice(1));
+  const further = parseEndpoints(parts.filter((part) => part !== name));
+  return {
+    profile,
+    seeds: [...profile.addresses, ...further.filter((one) => !isAmong(profile.addresses, one))],
+  };
+}
+
+async function findProfile(name: string): Promise<Profile> {
+  if (name === 'local') return (await import('./profiles/local.ts')).localProfile();
+  const { profileNamed, readProfiles } = await import('./profiles/file.ts');
+  return profileNamed(await readProfiles(), name);
+}
+
+/** The cluster of a command line without an address, if there is one. */
+export async function impliedCluster({
+  nodes = [],
+  onlyReads = false,
+}: Fallbacks = {}): Promise<NamedCluster | undefined> {
+  const names = nodes.flatMap((word) => word ?? []);
+  const endpointsOf = (some: readonly string[]) =>
+    some.flatMap((word) => unlessWrong(() => parseEndpoint(word)) ?? []);
+  const addresses = endpointsOf(names.filter((word) => /[^:]:\d/.test(word)));
+  const ofEnvironment = await clusterOfEnvironment();
+  // The credentials of TRIB_CLUSTER go only to addresses that it lists.
+  if (addresses.length > 0 && !addresses.some((one) => isAmong(ofEnvironment?.seeds ?? [], one)))
+    return { seeds: addresses };
+  if (ofEnvironment !== undefined) return ofEnvironment;
+  const ports = endpointsOf(names);
+  if (!onlyReads && ports.length === 0) return undefined;
+  const profile = (await import('./profiles/local.ts')).findLocalProfile();
+  const isMeant = ports.length === 0 || ports.some((one) => isAmong(profile?.addresses ?? [], one));
+  if (profile !== undefined && isMeant) return { seeds: profile.addresses, profile, origin: 'trib up' };
+  return ports.length === 0 ? undefined : { seeds: ports };
+}
+
+async function clusterOfEnvironment(): Promise<NamedCluster | undefined> {
+  const text = process.env['TRIB_CLUSTER']?.trim();
+  if (!text) return undefined;
+  try {
+    return { ...(await parseCluster([text])), origin: 'TRIB_CLUSTER' };
+  } catch (cause) {
+    if (!(cause instanceof TribError)) throw cause;
+    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, {
+      cause,
+      ...(cause.hint && { hint: cause.hint }),
+    });
+  }
+}
+
+function isAmong(addresses: readonly Endpoint[], address: Endpoint): boolean {
+  return addresses.some((one) => sameAddress(one, address));
+}
+
+function unlessWrong<Result>(parse: () => Result): Result | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    return undefined;
+  }
 }
 
 function noSeed(): TribError {
-  return new TribError('usage', 'Missing HOST:PORT, a node of the cluster.');
+  return new TribError('usage', 'Missing HOST:PORT, a node of the cluster.', {
+    hint: 'Give an address, the @NAME of a profile, or @local for the cluster of trib up; or set TRIB_CLUSTER.',
+  });
+}
+
+/**
+ * For commands that take their addresses from a file: the profile of an argument. TRIB_CLUSTER does not apply, because
+ * the file names the cluster.
+ */
+export async function takeProfile(
+  words: readonly string[],
+): Promise<{ readonly cluster: NamedCluster; readonly rest: readonly string[] }> {
+  const names = words.filter((word) => isProfileName(word) && !/\.(?:ya?ml|json)$/i.test(word));
+  return { cluster: await parseCluster(names), rest: words.filter((word) => !names.includes(word)) };
 }

@@ -2,15 +2,20 @@
  * The session of a run: output mode, terminal, and connection settings for the nodes. Only this module inspects the
  * terminal.
  */
+
+import { escapeJsonControls } from '../core/escape.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import { writeError } from './standard-streams.ts';
-import { type Paint, paintFor, type Signs, signsFor } from './style.ts';
+import { type Paint, paintFor, printable, type Signs, signsFor } from './style.ts';
 
 export type OutputMode = 'human' | 'json' | 'events';
 
 export interface Session extends Access {
   readonly mode: OutputMode;
+  /** Only warnings, errors and the result are shown. */
+  readonly isQuiet: boolean;
   /** The output goes to a terminal. */
   readonly isTerminal: boolean;
   /** Input and output are terminals, so prompts work. */
@@ -21,7 +26,10 @@ export interface Session extends Access {
   readonly width: number;
   /** Only with --cluster. */
   readonly dialect?: Dialect | undefined;
+  /** Escapes control characters, except the colours of `paint`. */
   write(text: string): void;
+  /** For the replies of `trib call`, which scripts get from a pipe byte for byte, as from redis-cli. */
+  writeData(text: string): void;
   writeError(text: string): void;
 }
 
@@ -37,8 +45,7 @@ export function modeOfWords(argv: readonly string[]): OutputMode {
 }
 
 export function processSession(
-  mode: OutputMode,
-  colour: boolean,
+  { mode, colour, isQuiet }: Pick<Session, 'mode' | 'isQuiet'> & { readonly colour: boolean },
   access: Access,
   dialect?: Dialect,
 ): Session {
@@ -48,6 +55,7 @@ export function processSession(
   const isTerminal = hasTerminal && stdout.columns !== 0;
   return {
     mode,
+    isQuiet,
     isTerminal,
     canAsk: hasTerminal && stdin.isTTY === true,
     paint: paintFor(isTerminal, colour, env),
@@ -55,17 +63,30 @@ export function processSession(
     width: Math.max(minWidth, stdout.columns || usualWidth),
     ...access,
     dialect,
-    write: (text) => {
-      // Thousands of slots may change owners at once: buffer their lines into one write. Not on a terminal, where the
-      // spinner writes to the same stream.
-      if (!stdout.isTTY && stdout.writableCorked === 0) {
-        stdout.cork();
-        process.nextTick(() => stdout.uncork());
-      }
-      stdout.write(text);
-    },
+    write: (text) => write(mode === 'human' ? printable(text) : escapeJsonControls(text)),
+    writeData: (text) => write(stdout.isTTY ? printable(text) : text),
     writeError,
   };
+}
+
+function write(text: string): void {
+  const { stdout } = process;
+  // Thousands of slots may change owners at once: buffer their lines into one write. Not on a terminal, where the
+  // spinner writes to the same stream.
+  if (!stdout.isTTY && stdout.writableCorked === 0) {
+    stdout.cork();
+    process.nextTick(() => stdout.uncork());
+  }
+  stdout.write(text);
+}
+
+/** Names a cluster that the command line does not spell out: "Cluster: @prod (10.0.0.1:6379), from TRIB_CLUSTER" */
+export function writeCluster({ cluster, mode, isQuiet, writeError }: Session): void {
+  const { seeds, profile, origin } = cluster;
+  if (mode !== 'human' || isQuiet || seeds[0] === undefined) return;
+  const address = formatAddress(seeds[0]);
+  const name = profile === undefined ? address : `@${profile.name} (${address})`;
+  writeError(`Cluster: ${name}${origin === 'TRIB_CLUSTER' ? ', from TRIB_CLUSTER' : ''}\n`);
 }
 
 /** Writes the result for --json, or as one line for --events. */
@@ -75,5 +96,5 @@ export function writeJson(session: Session, document: unknown): void {
 
 /** Writes the line with which redis-cli begins, for scripts that read a pipe. */
 export function writeHeadline(session: Session, text: string): void {
-  if (session.mode === 'human' && !session.isTerminal) session.write(`>>> ${text}\n`);
+  if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) session.write(`>>> ${text}\n`);
 }

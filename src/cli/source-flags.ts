@@ -1,11 +1,10 @@
-/** Flags for the credentials and the proxy of the source of an import or a sync. Plans do not contain them. */
+/** Connection flags of the source of an import or a sync. Plans do not contain them. */
 
 import { boolean, string } from '@oclif/core/flags';
-import type { Credentials, Endpoint } from '../protocol/text/addresses.ts';
-import { SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
+import { SOURCE_PASSWORD } from './environment.ts';
 import type { FlagsOf } from './flags.ts';
 
-export type SourceFlags = Partial<FlagsOf<typeof sourceFlags>>;
+export type SourceFlags = Partial<FlagsOf<typeof sourceFlags & typeof sourceTlsFlags>>;
 
 export const sourceFlags = {
   'from-user': string({
@@ -18,6 +17,11 @@ export const sourceFlags = {
     helpGroup: 'SOURCE',
     helpValue: 'PASSWORD',
   }),
+  'from-pass-command': string({
+    summary: 'Shell command that prints the password of the source.',
+    helpGroup: 'SOURCE',
+    helpValue: 'COMMAND',
+  }),
   'from-askpass': boolean({ summary: 'Prompt for the password of the source.', helpGroup: 'SOURCE' }),
   'from-proxy': string({
     summary: 'SOCKS5 proxy for the source; --proxy does not apply to it.',
@@ -26,22 +30,21 @@ export const sourceFlags = {
   }),
 };
 
-/** Precedence: --from-askpass, --from-pass, the address, the environment. Throws a TribError ("usage"). */
-export async function sourceCredentialsOf(
-  flags: SourceFlags,
-  source?: Endpoint,
-): Promise<Credentials | undefined> {
-  const username = flags['from-user'];
-  if (flags['from-askpass']) {
-    const { askPassword } = await import('./ask-password.ts');
-    return {
-      username,
-      password: await askPassword('Please input import source node password:', '--from-askpass'),
-    };
-  }
-  const given = flags['from-pass'];
-  if (given !== undefined && given !== '') return { username, password: given };
-  if (source?.credentials !== undefined) return source.credentials;
-  const password = sourcePasswordOf(process.env);
-  return password === undefined ? undefined : { username, password };
-}
+const helpGroup = 'SOURCE';
+
+export const sourceTlsFlags = {
+  'from-tls': boolean({ summary: 'Connect to the source with TLS, as a rediss:// address does.', helpGroup }),
+  'from-cacert': string({
+    summary: 'CA certificate to verify the source with.',
+    helpGroup,
+    helpValue: 'FILE',
+  }),
+  'from-cert': string({ summary: 'Client certificate for the source.', helpGroup, helpValue: 'FILE' }),
+  'from-key': string({ summary: 'Private key of that certificate.', helpGroup, helpValue: 'FILE' }),
+  'from-sni': string({
+    summary: 'Server name to request from the source (SNI).',
+    helpGroup,
+    helpValue: 'NAME',
+  }),
+  'from-insecure': boolean({ summary: 'Accept any certificate of the source.', helpGroup }),
+};

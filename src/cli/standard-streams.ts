@@ -2,11 +2,13 @@
  * Keeps a command running when its output fails, because the error would end the process in the middle of a change.
  * Also keeps standard output and standard error in order.
  */
+
 import { fstatSync, writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { exitCodes } from '../core/errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
+import { printable } from './style.ts';
 
 const STDOUT = 1;
 const STDERR = 2;
@@ -49,7 +51,7 @@ export function tolerateLostOutput(): void {
 export function writeError(text: string): void {
   const { stdout, stderr } = process;
   stdout.uncork();
-  (stdout.writableLength > 0 && areStreamsJoined() ? stdout : stderr).write(text);
+  (stdout.writableLength > 0 && areStreamsJoined() ? stdout : stderr).write(printable(text));
 }
 
 /** True with `2>&1`, and on a terminal. */

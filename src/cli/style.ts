@@ -1,5 +1,6 @@
 /** Colours and symbols of the output, and whether colours are used. */
-import { styleText } from 'node:util';
+import { inspect } from 'node:util';
+import { escapeControls } from '../core/escape.ts';
 
 export type Colour = 'red' | 'green' | 'yellow' | 'cyan' | 'magenta' | 'blue' | 'bold' | 'dim';
 
@@ -8,7 +9,22 @@ export type Paint = (colour: Colour, text: string) => string;
 
 export const plainPaint: Paint = (_, text) => text;
 
-const terminalPaint: Paint = (colour, text) => (text === '' ? '' : styleText(colour, text));
+/** Marks trib's own colour codes, as a further parameter, so that `printable` can tell them from those in text from outside. */
+const ownMark = `;${Math.floor(Math.random() * 2 ** 48)}m`;
+const ownCode = new RegExp(`(\u001b\\[\\d+)${ownMark}`);
+
+const terminalPaint: Paint = (colour, text) => {
+  const [on, off] = inspect.colors[colour] ?? [];
+  return text === '' ? '' : `\u001b[${on}${ownMark}${text}\u001b[${off}${ownMark}`;
+};
+
+/** Escapes all control characters but tabs, line ends and the colours of a Paint. Everything that is written passes here. */
+export function printable(text: string): string {
+  return text
+    .split(ownCode)
+    .map((part, index) => (index % 2 === 0 ? escapeControls(part) : `${part}m`))
+    .join('');
+}
 
 /** Uses colours on a terminal unless NO_COLOR, --no-color or TERM=dumb turns them off. */
 export function paintFor(isTerminal: boolean, wanted: boolean, env: NodeJS.ProcessEnv): Paint {

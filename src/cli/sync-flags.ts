@@ -1,13 +1,11 @@
 /** Flags of `trib sync` and `trib verify`: which keys they cover, and how they reach their source. */
 
 import { boolean, string } from '@oclif/core/flags';
-import type { TlsSettings } from '../client/tls.ts';
 import { TribError } from '../core/errors.ts';
-import { type Endpoint, parseEndpoints } from '../protocol/text/addresses.ts';
 import type { FlagsOf } from './flags.ts';
+import { type NamedCluster, parseCluster } from './seeds.ts';
 import { type DatabaseFlags, selectionFlags, selectionOf } from './selection-flags.ts';
-import { sourceFlags } from './source-flags.ts';
-import { type TlsFlags, tlsOf, tlsWords } from './tls-flags.ts';
+import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
 
 type SyncFlags = FlagsOf<typeof syncFlags> & DatabaseFlags;
 
@@ -23,20 +21,7 @@ export const syncFlags = {
     helpValue: 'NAME',
   }),
   ...sourceFlags,
-  'from-tls': boolean({ summary: 'Connect to the source with TLS, as a rediss:// address does.', helpGroup }),
-  'from-cacert': string({
-    summary: 'CA certificate to verify the source with.',
-    helpGroup,
-    helpValue: 'FILE',
-  }),
-  'from-cert': string({ summary: 'Client certificate for the source.', helpGroup, helpValue: 'FILE' }),
-  'from-key': string({ summary: 'Private key of that certificate.', helpGroup, helpValue: 'FILE' }),
-  'from-sni': string({
-    summary: 'Server name to request from the source (SNI).',
-    helpGroup,
-    helpValue: 'NAME',
-  }),
-  'from-insecure': boolean({ summary: 'Accept any certificate of the source.', helpGroup }),
+  ...sourceTlsFlags,
 };
 
 /** Throws a TribError ("usage"). */
@@ -44,27 +29,8 @@ export function scopeOf(flags: SyncFlags) {
   return { ...selectionOf(flags), functions: flags.functions };
 }
 
-export interface GivenSource {
-  readonly source: readonly Endpoint[];
-  readonly fromMaster: string | undefined;
-  readonly sourceTls: TlsSettings | false;
-  /** The TLS flags, for a command line. */
-  readonly tlsWords: readonly string[];
-}
-
 /** Throws a TribError ("usage"). */
-export async function sourceOf(flags: SyncFlags): Promise<GivenSource> {
-  if (!flags.from) throw new TribError('usage', 'Missing --from HOST:PORT, a node of the source.');
-  const source = parseEndpoints([flags.from]);
-  const byUrl = source.some(({ tls }) => tls);
-  const own: TlsFlags = {
-    tls: flags['from-tls'],
-    cacert: flags['from-cacert'],
-    cert: flags['from-cert'],
-    key: flags['from-key'],
-    sni: flags['from-sni'],
-    insecure: flags['from-insecure'],
-  };
-  const sourceTls = (await tlsOf(own, byUrl, '--from-')) ?? false;
-  return { source, fromMaster: flags['from-master'], sourceTls, tlsWords: tlsWords(own, byUrl, '--from-') };
+export function sourceOf({ from }: { readonly from: string | undefined }): Promise<NamedCluster> {
+  if (!from) throw new TribError('usage', 'Missing --from HOST:PORT, a node of the source.');
+  return parseCluster([from]);
 }

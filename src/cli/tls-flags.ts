@@ -6,9 +6,9 @@ import { boolean, string } from '@oclif/core/flags';
 import type { TlsSettings } from '../client/tls.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { ifSystemError } from '../core/expected-errors.ts';
-import type { FlagsOf } from './flags.ts';
+import type { Settings } from './settings.ts';
 
-export type TlsFlags = Partial<FlagsOf<typeof tlsFlags>>;
+type TlsFlags = Pick<Settings, keyof typeof tlsFlags>;
 
 const helpGroup = 'TLS';
 
@@ -27,25 +27,25 @@ export const tlsFlags = {
 /** Flags that take a value. */
 const valued = ['cacert', 'cacertdir', 'cert', 'key', 'sni', 'tls-ciphers', 'tls-ciphersuites'] as const;
 
+/** A clause about flags that do not fit together, or undefined. */
+export function whyTlsIsWrong(flags: TlsFlags, prefix: string): string | undefined {
+  const name = [...valued, 'insecure' as const].find(
+    (flag) => flags[flag] !== undefined && flags[flag] !== false,
+  );
+  if (!flags.tls) return name && `${prefix}${name} needs ${prefix}tls`;
+  return (flags.cert === undefined) === (flags.key === undefined)
+    ? undefined
+    : `${prefix}cert and ${prefix}key must be used together`;
+}
+
 /**
- * Returns undefined for connections without TLS. `byUrl`: an address begins with rediss://. Throws a TribError
- * ("usage") for conflicting flags and for files that cannot be read or used.
+ * Returns undefined for connections without TLS. Throws a TribError ("usage") for conflicting flags and for files that
+ * cannot be read or used.
  */
-export async function tlsOf(
-  flags: TlsFlags,
-  byUrl: boolean,
-  prefix = '--',
-): Promise<TlsSettings | undefined> {
-  if (!flags.tls && !byUrl) {
-    const name = [...valued, 'insecure' as const].find(
-      (flag) => flags[flag] !== undefined && flags[flag] !== false,
-    );
-    if (name === undefined) return undefined;
-    throw new TribError('usage', `${prefix}${name} needs ${prefix}tls.`);
-  }
-  if ((flags.cert === undefined) !== (flags.key === undefined)) {
-    throw new TribError('usage', `${prefix}cert and ${prefix}key must be used together.`);
-  }
+export async function tlsOf(flags: TlsFlags, prefix = '--'): Promise<TlsSettings | undefined> {
+  const fault = whyTlsIsWrong(flags, prefix);
+  if (fault !== undefined) throw new TribError('usage', `${fault}.`);
+  if (!flags.tls) return undefined;
   const { tlsSettings } = await import('../client/tls.ts');
   return tlsSettings({
     authorities: await authoritiesOf(flags, prefix),
@@ -58,16 +58,6 @@ export async function tlsOf(
     ciphers: flags['tls-ciphers'],
     cipherSuites: flags['tls-ciphersuites'],
   });
-}
-
-/** The flags as words, for the command line that continues this run. */
-export function tlsWords(flags: TlsFlags, byUrl: boolean, prefix = '--'): string[] {
-  if (!flags.tls && !byUrl) return [];
-  const values = valued.flatMap((name) => {
-    const value = flags[name];
-    return value === undefined ? [] : [prefix + name, value];
-  });
-  return [`${prefix}tls`, ...(flags.insecure ? [`${prefix}insecure`] : []), ...values];
 }
 
 async function authoritiesOf({ cacert, cacertdir, insecure }: TlsFlags, prefix: string): Promise<Buffer[]> {

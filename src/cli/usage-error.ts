@@ -2,24 +2,33 @@
  * Converts oclif's errors about the command line to usage errors (exit code 2). They repeat only the names of flags,
  * since the value of a misspelled --pass is a password.
  */
+
 import { stripVTControlCharacters } from 'node:util';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
-import { suggestionFor } from '../core/suggest.ts';
+import { flagHints } from './habits.ts';
+
+/** True if oclif has refused -h, unless a host follows it as in redis-cli: a script must not take the help for a success. */
+export function asksForHelp(error: unknown, argv: readonly string[]): boolean {
+  const flags: unknown =
+    error instanceof Error && 'oclif' in error && 'flags' in error ? error.flags : undefined;
+  return (
+    Array.isArray(flags) && flags.includes('-h') && (argv[argv.indexOf('-h') + 1] ?? '-').startsWith('-')
+  );
+}
 
 /** Returns other errors unchanged. */
 export function translateUsageError(error: unknown, commandId: string): unknown {
-  const hint = `See: trib ${commandId} --help`;
+  const hint = `See: ${advice`trib ${commandId} --help`}`;
   // oclif wraps the errors of flag parsers in its own text.
   if (error instanceof TribError && error.message.startsWith('Parsing --')) {
-    return new TribError(error.code, withoutFrame(error.message), { hint });
+    return new TribError(error.code, withoutFrame(error.message), { hint: error.hint ?? hint });
   }
   if (!(error instanceof Error) || !('oclif' in error)) return error;
   if ('flags' in error && Array.isArray(error.flags)) {
     const names = error.flags.map((flag) => String(flag).replace(/=.*$/s, ''));
-    const known = flagsKnownTo(error);
-    const meant = names.flatMap((name) => suggestionFor(name, known) ?? []);
     return new TribError('usage', `Unknown ${names.length === 1 ? 'flag' : 'flags'}: ${names.join(', ')}`, {
-      hint: [...(meant.length === 0 ? [] : [`Did you mean ${meant.join(', ')}?`]), hint].join('\n'),
+      hint: [...flagHints(names, flagsKnownTo(error)), hint].join('\n'),
     });
   }
   return new TribError('usage', withoutFrame(error.message), { hint });

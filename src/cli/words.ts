@@ -1,6 +1,10 @@
 /** Checks the number of arguments of a command. */
+
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
+import { isProfileName } from './seeds.ts';
+import type { Session } from './session.ts';
+import { marked } from './views/marks.ts';
 
 /** Returns the only argument. `usage` is that of the help, without "trib". Throws a TribError ("usage"). */
 export function onlyWord(words: readonly string[], missing: string, usage: string): string {
@@ -18,4 +22,19 @@ export function refuseMore(words: readonly string[], usage: string): void {
 
 export function wrongWords(message: string, usage: string): TribError {
   return new TribError('usage', message, { hint: `Usage: trib ${usage}` });
+}
+
+const severalValues = 'To give several, separate them with commas: --from A,B';
+
+/** `word`: the argument B of "--from A B", which has always been an address of the cluster. */
+export function warnOfStray(word: string | undefined, session: Session): void {
+  if (word === undefined || isProfileName(word) || word.includes('@')) return;
+  const text = `${word} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
+  session.writeError(`${marked('warning', text, session)}\n`);
+}
+
+/** Rethrows the error about the addresses of a command line, with a hint if there is such a word. */
+export function explainStray(error: unknown, word: string | undefined): never {
+  if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
+  throw new TribError(error.code, error.message, { hint: `--from takes one argument. ${severalValues}` });
 }

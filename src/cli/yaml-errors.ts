@@ -4,7 +4,7 @@ import type { YAMLError } from 'yaml';
 const reasons: { readonly [Code in YAMLError['code']]?: string } = {
   TAB_AS_INDENT: 'a tab is used for indentation, and YAML allows only spaces',
   BAD_INDENT: 'this line is indented differently from the lines around it',
-  MULTIPLE_DOCS: 'a second document begins here (---), and a topology file must have only one',
+  MULTIPLE_DOCS: 'a second document begins here (---), and the file must have only one',
   DUPLICATE_KEY: 'this field is set twice',
   BAD_ALIAS: 'this name (*) refers to nothing above it (&)',
   BLOCK_AS_IMPLICIT_KEY: 'two fields are on one line',

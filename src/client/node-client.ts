@@ -41,6 +41,8 @@ export interface ClientOptions extends DialOptions {
   readonly credentials: Credentials | undefined;
   /** Takes the place of `proxy` for the source of an import, a sync or a comparison. */
   readonly sourceProxy?: SocksProxy | undefined;
+  /** The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
+  readonly onlyMembers?: boolean;
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
   /** How long a repeatable request is retried after the connection breaks; 10 s by default. */
@@ -350,9 +352,11 @@ export class NodeClient {
 
   async #authenticate(
     connection: Connection,
-    { username, password }: Credentials,
+    credentials: Credentials,
     timeoutMs: number,
+    mayRenew = true,
   ): Promise<void> {
+    const { username, password } = credentials;
     // AUTH without a username authenticates as "default", and is the only form before 6.0.
     const command =
       username === undefined || username === 'default' ? ['AUTH', password] : ['AUTH', username, password];
@@ -375,8 +379,10 @@ export class NodeClient {
         },
       );
     }
+    if (mayRenew && (await credentials.renew?.(password)))
+      return this.#authenticate(connection, credentials, timeoutMs, false);
     throw new TribError('auth', `${formatAddress(this.address)} refused the password (${reply.code}).`, {
-      hint: 'Check --pass or REDISCLI_AUTH, and --user.',
+      hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.`,
     });
   }
 }

@@ -3,6 +3,7 @@
  * order in which to act: first secure copies that a returning node would overwrite, then bring nodes back. Pure.
  */
 
+import { commandLine } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { cause, holdings, reportCopy } from './cause.ts';
@@ -22,7 +23,7 @@ import {
 import { describeAbsence, describeState, isAlone, isUp, stateOf, strangerAt } from './node-state.ts';
 import { keysDiscarded, type Outage, type Recovery, writesAtRisk } from './recovery.ts';
 import { listRemedy, nodeRemedies, saveRemedy } from './remedies.ts';
-import { type Remedy, seedsOf } from './remedy.ts';
+import { argumentFor, type Remedy, seedsOf } from './remedy.ts';
 import { mayHaveMoved } from './separation.ts';
 import { splitFindings } from './split-causes.ts';
 import {
@@ -129,7 +130,7 @@ function outageRemedies(topology: Topology, recovery: Recovery, outage: Outage):
       const { node } = decision;
       if (master === undefined || !isUp(master)) {
         const text = 'Then assign the slots to other masters';
-        const restore = `trib restore FILE ${seedsOf(topology)}`;
+        const restore = commandLine`trib restore FILE ${seedsOf(topology)}`;
         return [
           saveRemedy(node),
           lossyFix(topology, recovery, text, counted(keysOf(node), 'key')),
@@ -166,7 +167,7 @@ function takeover(topology: Topology, replica: ClusterNode, text: string): Remed
   return {
     action: 'run',
     text,
-    command: `trib failover ${seedsOf(topology)} ${nameOfNode(replica)} --takeover`,
+    command: commandLine`trib failover ${seedsOf(topology)} ${argumentFor(replica)} --takeover`,
   };
 }
 
@@ -287,7 +288,7 @@ function outsiderFindings(topology: Topology, { outages }: Recovery): Finding[] 
       const add: Remedy = {
         action: 'inspect',
         text: `To make it a replica, resolve the errors first${isUsed ? ', restart it without its data and nodes.conf' : ''}, then add it`,
-        command: `trib add-node ${nameOfNode(node)} ${seedsOf(topology)} --replica`,
+        command: commandLine`trib add-node ${nameOfNode(node)} ${seedsOf(topology)} --replica`,
         ...(keysOf(node) > 0 && { discards: `its ${counted(keysOf(node), 'key')}` }),
       };
       const remedies = isAlone(node) ? [...(keysOf(node) > 0 ? [saveRemedy(node)] : []), add] : [];

@@ -3,6 +3,7 @@
  * compared, never known. Pure.
  */
 
+import { commandLine } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { listOf } from '../core/counted.ts';
 import { compareUsers } from './acl-users.ts';
@@ -51,7 +52,7 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
       name === 'maxmemory'
         ? 'If that is not intended, set a limit above what every node uses'
         : 'Set it everywhere',
-    command: `trib call ${seeds} config set ${name} VALUE`,
+    command: commandLine`trib call ${seeds} config set ${name} VALUE`,
   };
   return [
     {

@@ -2,6 +2,7 @@
  * Finds masters none of whose replicas would start an election. Pure.
  * Source: Redis 7.0 cluster.c clusterHandleSlaveFailover.
  */
+import { commandLine } from '../core/advice.ts';
 import { hasSynced } from './copies.ts';
 import { type Finding, finding } from './finding.ts';
 import { isUp } from './node-state.ts';
@@ -55,11 +56,11 @@ function remedyFor(topology: Topology, replicas: readonly ClusterNode[]): Remedy
     ? {
         action: 'wait',
         text: 'Let a replica synchronize',
-        command: `trib wait ${seedsOf(topology)} --for replicas`,
+        command: commandLine`trib wait ${seedsOf(topology)} --for replicas`,
       }
     : {
         action: 'inspect',
         text: 'If that is not intended, allow it',
-        command: redisCli(barred, `config set ${noFailover} no`),
+        command: redisCli(barred, 'config', 'set', noFailover, 'no'),
       };
 }

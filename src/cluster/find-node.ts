@@ -1,4 +1,4 @@
-/** Finds a node by ID, unique ID prefix or host:port. survey/named-node.ts adds names that must be resolved. */
+/** Finds a node by ID, unique ID prefix, host:port or port. survey/named-node.ts adds names that must be resolved. */
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { announcedBy, type ClusterNode, nameOfNode, type Topology } from './topology.ts';
@@ -10,7 +10,10 @@ export function findNode(topology: Topology, given: string): ClusterNode {
 
 export function nodesMatching(topology: Topology, given: string): ClusterNode[] {
   // Copied text may contain blanks or a Windows line end.
-  return topology.nodes.filter((node) => fits(node, given.trim()));
+  const word = given.trim();
+  const found = topology.nodes.filter((node) => fits(node, word));
+  // A number is a port only if no ID begins with it.
+  return found.length > 0 ? found : topology.nodes.filter(({ address }) => String(address.port) === word);
 }
 
 /** Throws a TribError ("usage") unless exactly one node was found. */
@@ -24,7 +27,9 @@ export function onlyMatch(topology: Topology, given: string, found: readonly Clu
   }
   if (found.length > 1) {
     throw new TribError('usage', `"${word}" matches ${found.length} nodes: ${found.map(short).join(', ')}.`, {
-      hint: /^[0-9a-f]+$/i.test(word) ? 'Give more characters of the ID.' : 'Give the ID of one of them.',
+      hint: node.id.startsWith(word.toLowerCase())
+        ? 'Give more characters of the ID.'
+        : 'Give the ID of one of them.',
     });
   }
   return node;

@@ -1,4 +1,5 @@
 /** Decides whether `trib fix` is advised, with which arguments, and names what it discards. Pure. */
+import { commandLine } from '../core/advice.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
 import { keysOf } from './copies.ts';
 import { isAlone, isUp } from './node-state.ts';
@@ -51,7 +52,7 @@ export function fixLine(topology: Topology, { outages }: Recovery): string {
       }),
   );
   const replaces = outages.some((outage) => replacesUnreachable(topology, outage));
-  return `trib fix ${seedsOf(topology, forgotten)}${replaces ? ' --fix-with-unreachable-masters' : ''}`;
+  return commandLine`trib fix ${seedsOf(topology, forgotten)} ${replaces ? ['--fix-with-unreachable-masters'] : []}`;
 }
 
 /** Advises `trib fix` if it would run. */

@@ -4,6 +4,7 @@
  * Source: Redis 7.0 server.c processCommand, writeCommandsDeniedByDiskError.
  */
 
+import { commandLine } from '../core/advice.ts';
 import { type InfoFields, infoKeyCount, infoNumber, infoVolatileKeys } from '../protocol/text/info.ts';
 import { type Finding, finding } from './finding.ts';
 import { memoryOf } from './memory.ts';
@@ -70,7 +71,7 @@ export function writeObstaclesOf({ view, address }: Master, seed: string): Obsta
   const remedy: Remedy = {
     action: 'inspect',
     text: 'Unless a failover or a cutover is running, end the pause',
-    command: redisCli({ address }, 'client unpause'),
+    command: redisCli({ address }, 'client', 'unpause'),
   };
   return [
     ...found,
@@ -117,7 +118,7 @@ export function writeRefusalsOf(
       remedy: {
         action: 'inspect',
         text: 'Its data has moved to another cluster. Release it only if no application writes to it by mistake',
-        command: `trib sync --from ${seed} --release`,
+        command: commandLine`trib sync --from ${seed} --release`,
       },
     });
   } else if (good < wanted) {
@@ -129,12 +130,12 @@ export function writeRefusalsOf(
           ? {
               action: 'inspect',
               text: 'Wait until its replicas have their first copy',
-              command: `trib wait ${seed} --for replicas`,
+              command: commandLine`trib wait ${seed} --for replicas`,
             }
           : {
               action: 'inspect',
               text: 'Start its replicas again, or add one',
-              command: `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
+              command: commandLine`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${nameOfNode({ address })}`,
             },
       inGroup: { action: 'inspect', text: 'Start its replicas and let them synchronize, or add one' },
     });
@@ -147,7 +148,7 @@ export function writeRefusalsOf(
       remedy: {
         action: 'inspect',
         text: 'Raise maxmemory, or move slots to other masters',
-        command: `trib rebalance ${seed} --by memory`,
+        command: commandLine`trib rebalance ${seed} --by memory`,
       },
       inGroup: { action: 'inspect', text: 'Raise maxmemory, or delete keys' },
     });

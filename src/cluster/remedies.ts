@@ -1,4 +1,5 @@
 /** Finds the remedies for single nodes, and for findings that do not depend on where the data is. Pure. */
+import { commandLine } from '../core/advice.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { secondsGone } from './copy-age.ts';
 import type { Finding } from './finding.ts';
@@ -27,10 +28,10 @@ export function remediesFor(
   if (finding.remedies !== undefined) return finding.remedies;
   const seed = seedsOf(topology);
   const node = nodeById(topology, finding.nodes[0] ?? '');
-  const wait = (text: string, flags = ''): Remedy => ({
+  const wait = (text: string, ...flags: string[]): Remedy => ({
     action: 'wait',
     text,
-    command: `trib wait ${seed}${flags}`,
+    command: commandLine`trib wait ${seed} ${flags}`,
   });
   const inspect = (text: string, command: string): Remedy => ({ action: 'inspect', text, command });
   if (node === undefined)
@@ -79,7 +80,7 @@ export function remediesFor(
       return syncRemedies(topology, node);
     case 'replica-behind':
       return [
-        wait('Wait for it', ' --for replicas'),
+        wait('Wait for it', '--for', 'replicas'),
         {
           action: 'inspect',
           text: 'If it does not catch up, check the load and the network of its host',
@@ -88,7 +89,12 @@ export function remediesFor(
       ];
     case 'master-without-replica':
       return slotHolders(topology).every(isUp)
-        ? [inspect('Add one', `trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${name}`)]
+        ? [
+            inspect(
+              'Add one',
+              commandLine`trib add-node NEW_HOST:PORT ${seed} --replica --master-id ${argumentFor(node)}`,
+            ),
+          ]
         : [];
     case 'not-serving':
       return [wait('New masters serve after their node timeout, at most 5 s')];
@@ -96,20 +102,25 @@ export function remediesFor(
       return [
         inspect(
           'Write the wanted layout into a topology file, with a zone for each node, and apply it',
-          'trib apply FILE',
+          commandLine`trib apply FILE`,
         ),
       ];
     case 'majority-at-risk':
-      return [inspect('Promote replicas on other hosts or in other zones', `trib failover ${seed} REPLICA`)];
+      return [
+        inspect(
+          'Promote replicas on other hosts or in other zones',
+          commandLine`trib failover ${seed} REPLICA`,
+        ),
+      ];
     case 'no-failover-majority':
       return [
         inspect(
           'Add masters until there are 3, and give each some slots',
-          `trib rebalance ${seed} --use-empty-masters`,
+          commandLine`trib rebalance ${seed} --use-empty-masters`,
         ),
       ];
     case 'incompatible-servers':
-      return [inspect('Remove the nodes of one kind', `trib del-node ${seed} NODE --drain`)];
+      return [inspect('Remove the nodes of one kind', commandLine`trib del-node ${seed} NODE --drain`)];
     default:
       return [];
   }
@@ -120,12 +131,12 @@ function loneRemedies({ unanswered = [] }: Topology, name: string): Remedy[] {
   const create: Remedy = {
     action: 'inspect',
     text: 'Create a cluster',
-    command: `trib create ${name} HOST:PORT HOST:PORT ...`,
+    command: commandLine`trib create ${name} HOST:PORT HOST:PORT ...`,
   };
   const add: Remedy = {
     action: 'inspect',
     text: 'Or add it to one',
-    command: `trib add-node ${name} EXISTING_HOST:PORT`,
+    command: commandLine`trib add-node ${name} EXISTING_HOST:PORT`,
     alternative: true,
   };
   if (unanswered.length === 0) return [create, add];
@@ -150,7 +161,7 @@ function forgottenShard({ slots }: Finding, topology: Topology): Remedy[] {
 }
 
 export function listRemedy(topology: Topology, text: string): Remedy {
-  return { action: 'list', text, command: `trib check ${seedsOf(topology)},HOST:PORT` };
+  return { action: 'list', text, command: commandLine`trib check ${seedsOf(topology)},HOST:PORT` };
 }
 
 /** A replica without a link to its master refuses to send a snapshot. */
@@ -166,7 +177,7 @@ export function saveRemedy(node: ClusterNode): Remedy {
     : {
         ...save,
         text: `Save the keys of ${nameOfNode(node)}`,
-        command: redisCli(node, `--rdb ${host}-${port}.rdb`),
+        command: redisCli(node, '--rdb', `${host}-${port}.rdb`),
       };
 }
 
@@ -183,7 +194,7 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       return [
         {
           ...inspect('Wait for the script, or end it (FUNCTION KILL for a function)'),
-          command: redisCli(node, 'script kill'),
+          command: redisCli(node, 'script', 'kill'),
         },
       ];
     case 'max-clients':
@@ -192,7 +203,10 @@ export function nodeRemedies(topology: Topology, node: ClusterNode): Remedy[] {
       return [inspect(`Give ${name} the password and the ACL users of the other nodes`)];
     case 'stale':
       return [
-        { ...inspect('Let it answer'), command: redisCli(node, 'config set replica-serve-stale-data yes') },
+        {
+          ...inspect('Let it answer'),
+          command: redisCli(node, 'config', 'set', 'replica-serve-stale-data', 'yes'),
+        },
       ];
     case 'not-clustered':
       return [
@@ -252,14 +266,14 @@ export function checkAgain(topology: Topology): Remedy {
   return {
     action: 'wait',
     text: 'Resolve the other errors first, then check again',
-    command: `trib check ${seedsOf(topology)}`,
+    command: commandLine`trib check ${seedsOf(topology)}`,
   };
 }
 
 function removal(topology: Topology, node: ClusterNode, text: string): Remedy {
   // Peers drop the address of an old ID as soon as they reach the node that has taken it.
   const name = stateOf(topology, node) === 'down' ? argumentFor(node) : node.id;
-  return { action: 'run', text, command: `trib del-node ${seedsOf(topology)} ${name}` };
+  return { action: 'run', text, command: commandLine`trib del-node ${seedsOf(topology)} ${name}` };
 }
 
 /** False while slots or the keys of replicas depend on the node, or a node that is loading could not forget it. */

@@ -1,4 +1,5 @@
 /** Defines a remedy: one thing to do about a finding, as data. Pure. */
+import { commandLine, inMessage } from '../core/advice.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type ClusterNode, hasAddress, nameOfNode, type Topology } from './topology.ts';
 
@@ -23,7 +24,7 @@ export interface Remedy {
 /** The command is between backquotes, so that a view can highlight it. */
 export function describeRemedy({ text, command, discards }: Remedy): string {
   const loss = discards === undefined ? '' : `, which discards ${discards}`;
-  return `${text}${loss}${command === undefined ? '' : `: \`${command}\``}.`;
+  return `${text}${loss}${command === undefined ? '' : `: ${inMessage(command)}`}.`;
 }
 
 export function describeRemedies(remedies: readonly Remedy[]): string {
@@ -40,12 +41,12 @@ export function seedsOf(
   );
 }
 
-/** Names a node on a command line. */
+/** Names a node on a command line: by its ID if it announces something that is no address, such as $(POD_IP). */
 export function argumentFor(node: ClusterNode): string {
-  return hasAddress(node) ? nameOfNode(node) : node.id;
+  return hasAddress(node) && /^[\w:][\w.:%-]*$/.test(node.address.host) ? nameOfNode(node) : node.id;
 }
 
 /** A command for a single server. */
-export function redisCli({ address }: Pick<ClusterNode, 'address'>, words: string): string {
-  return `redis-cli -h ${address.host} -p ${address.port} ${words}`;
+export function redisCli({ address }: Pick<ClusterNode, 'address'>, ...words: readonly string[]): string {
+  return commandLine`redis-cli -h ${address.host} -p ${address.port} ${words}`;
 }

@@ -3,6 +3,7 @@
  * host or zone with more masters than necessary or with their majority. Pure.
  */
 
+import { commandLine } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { tolerableLagBytes } from './copies.ts';
@@ -92,7 +93,7 @@ function crowdedPlaces(topology: Topology): Finding[] {
     {
       action: 'run',
       text: `Spread the masters with ${counted(promotions.length, 'failover')}`,
-      command: `trib failover ${seedsOf(topology)} --spread`,
+      command: commandLine`trib failover ${seedsOf(topology)} --spread`,
     },
   ];
   const later = voters.map((node) => promotions.find(({ master }) => master === node)?.replica ?? node);

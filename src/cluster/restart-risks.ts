@@ -1,4 +1,5 @@
 /** Decides whether a node can be restarted now, and what that costs. Needs a survey with settings. Pure. */
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { infoVolatileKeys } from '../protocol/text/info.ts';
@@ -96,7 +97,7 @@ export function refuseRisks(
   const losses = allowDataLoss ? [] : nodes.flatMap((node) => dataLossOf(topology, node) ?? []);
   if (downtimes.length + losses.length === 0) return;
   const hints = [
-    `Add a replica: \`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica\`.`,
+    `Add a replica: ${advice`trib add-node NEW_HOST:PORT ${seedsOf(topology)} --replica`}.`,
     ...(downtimes.length > 0 ? ['To accept the downtime, run trib restart with --allow-downtime.'] : []),
     ...(losses.length > 0 ? ['To discard the keys, add --allow-data-loss.'] : []),
   ];

@@ -3,6 +3,7 @@
  * Pure: survey/slot-facts.ts queries the nodes.
  */
 
+import { commandLine } from '../core/advice.ts';
 import type { Severity } from '../core/severity.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { formatRanges, SlotSet } from '../protocol/slots/slot-set.ts';
@@ -95,7 +96,7 @@ export function slotsWithStrays(topology: Topology, facts: SlotFacts): SlotSet {
 /** The finding for slots of which other masters than the owner hold keys; none if `slots` is empty. */
 export function misplacedKeys(topology: Topology, slots: SlotSet, severity: Severity): Finding[] {
   if (slots.size === 0) return [];
-  const command = `trib fix ${seedsOf(topology)} --search-multiple-owners`;
+  const command = commandLine`trib fix ${seedsOf(topology)} --search-multiple-owners`;
   const remedies: Remedy[] = [{ action: 'run', text: 'Move them to the owners', command }];
   const message = `Keys of slots ${formatRanges(slots.ranges(), ',')} are on masters that do not own them, where clients cannot reach them.`;
   const cure = describeRemedies(remedies);

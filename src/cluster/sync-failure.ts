@@ -1,4 +1,5 @@
 /** Tells why a replica does not finish its synchronization, from the settings and counters of both servers. Pure. */
+import { commandLine } from '../core/advice.ts';
 import { infoNumber } from '../protocol/text/info.ts';
 import { type Remedy, redisCli, seedsOf } from './remedy.ts';
 import { type ClusterNode, nodeById, replicasOf, type Topology } from './topology.ts';
@@ -11,7 +12,11 @@ export function syncRemedies(topology: Topology, replica: ClusterNode): Remedy[]
   const reason = master && knownReason(topology, replica, master);
   if (reason !== undefined) return [{ action: 'inspect', ...reason }];
   return [
-    { action: 'wait', text: 'Wait for it', command: `trib wait ${seedsOf(topology)} --for replicas` },
+    {
+      action: 'wait',
+      text: 'Wait for it',
+      command: commandLine`trib wait ${seedsOf(topology)} --for replicas`,
+    },
     { action: 'inspect', text: 'If this persists, see the log of the replica', alternative: true },
   ];
 }
@@ -24,7 +29,7 @@ function knownReason(
   const info = master.view?.info ?? new Map<string, string>();
   const settings = replica.view?.settings;
   const password = master.view?.settings?.get('requirepass') ?? '';
-  const login = redisCli(replica, 'config set masterauth PASSWORD');
+  const login = redisCli(replica, 'config', 'set', 'masterauth', 'PASSWORD');
   if (
     password !== '' &&
     settings !== undefined &&
@@ -37,7 +42,7 @@ function knownReason(
   const syncs = infoNumber(info, 'sync_full') ?? 0;
   // Servers before Redis 7.4 lack this counter.
   const drops = infoNumber(info, 'client_output_buffer_limit_disconnections');
-  const raise = redisCli(master, 'config set client-output-buffer-limit "replica BYTES 0 0"');
+  const raise = redisCli(master, 'config', 'set', 'client-output-buffer-limit', 'replica BYTES 0 0');
   const started = `Its master has started ${syncs} full synchronizations`;
   if (syncs >= minAttempts && (drops ?? 0) >= minAttempts - 1)
     return {

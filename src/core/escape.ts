@@ -17,3 +17,8 @@ export function escapeControls(text: string): string {
 function asHex(character: string): string {
   return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }
+
+/** JSON.stringify escapes the other control characters itself. */
+export function escapeJsonControls(json: string): string {
+  return json.replace(/[\u007f-\u009f]/g, (character) => asHex(character).replace('x', 'u00'));
+}

@@ -7,6 +7,7 @@ import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../clus
 import { isLocked } from '../cluster/write-lock.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { note, warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
@@ -53,7 +54,9 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     if (!last.isOver) throw new Interrupted();
     for (const [index, { id }] of replicas.entries()) if (isLinked(last.infos[index])) linked.add(id);
     if (last.waitMs > 0)
-      emit(warning(`A replica of ${name} did not get in sync. To find the cause: trib check ${name}`));
+      emit(
+        warning(`A replica of ${name} did not get in sync. To find the cause: ${advice`trib check ${name}`}`),
+      );
   }
   if (!hasWaited && linked.size === 0) return undefined;
   const nodes = topology.nodes.map((node) =>

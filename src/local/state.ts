@@ -2,7 +2,7 @@
 
 import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import * as v from 'valibot';
 import { messageOf, TribError } from '../core/errors.ts';
 import { integer, tryParseJson } from '../core/schema.ts';
@@ -72,8 +72,10 @@ export function engineName({ engine, program }: Pick<LocalCluster, 'engine' | 'p
 
 const STATE_FILE = 'cluster.json';
 
-/** The default folder, one per user. */
+/** TRIB_DIR, or else one folder per user. */
 export function defaultDir(): string {
+  const given = process.env['TRIB_DIR'];
+  if (given) return resolve(given);
   return join(tmpdir(), `trib-${process.getuid?.() ?? process.env['USERNAME'] ?? 'user'}`);
 }
 
@@ -81,12 +83,7 @@ export function defaultDir(): string {
 export function ensureDir(dir: string): boolean {
   try {
     const made = mkdirSync(dir, { recursive: true, mode: 0o700 }) !== undefined;
-    const { uid } = lstatSync(dir);
-    if (process.getuid !== undefined && uid !== process.getuid()) {
-      throw new TribError('unsafe', `${dir} belongs to another user.`, {
-        hint: 'Choose your own folder with --dir.',
-      });
-    }
+    refuseForeignDir(dir);
     return made;
   } catch (error) {
     if (error instanceof TribError) throw error;
@@ -94,6 +91,14 @@ export function ensureDir(dir: string): boolean {
       hint: 'Choose another folder with --dir.',
     });
   }
+}
+
+/** Throws a TribError ("unsafe") if the folder belongs to another user. */
+export function refuseForeignDir(dir: string): void {
+  if (process.getuid === undefined || lstatSync(dir).uid === process.getuid()) return;
+  throw new TribError('unsafe', `${dir} belongs to another user.`, {
+    hint: 'Choose your own folder with --dir.',
+  });
 }
 
 export function writeState(dir: string, cluster: LocalCluster): void {

@@ -20,6 +20,7 @@ export const commands = {
   node: async () => (await import('./node/command.ts')).Node,
   nodes: async () => (await import('./nodes/command.ts')).Nodes,
   pace: async () => (await import('./pace/command.ts')).Pace,
+  profile: async () => (await import('./profile/command.ts')).ProfileCommand,
   rebalance: async () => (await import('./rebalance/command.ts')).Rebalance,
   'replace-node': async () => (await import('./replace-node/command.ts')).ReplaceNode,
   reshard: async () => (await import('./reshard/command.ts')).Reshard,

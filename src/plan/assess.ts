@@ -7,6 +7,7 @@ import { explain } from '../cluster/diagnosis.ts';
 import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNotMoved } from './obstacles.ts';
@@ -46,7 +47,7 @@ export function remedyFor(plan: Plan, topology: Topology): string {
   const needs = new Set(needed(plan.steps, topology).map(({ id }) => id));
   const lost = silent.filter(({ id }) => needs.has(id));
   if (lost.length === 0) return 'Make a new plan.';
-  return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: trib resume ${seed}`;
+  return `${explain(findProblems(topology))}\nIf no shard was given up, continue with: ${advice`trib resume ${seed}`}`;
 }
 
 /** Slots for which the plan itself settles the owner. */

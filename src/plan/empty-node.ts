@@ -1,7 +1,9 @@
 /** Checks whether a node may join a cluster: it must be empty and not part of one. Pure. */
+
 import { badMixtureOf } from '../cluster/mixture.ts';
 import { isAlone } from '../cluster/node-state.ts';
 import { type ClusterNode, nameOfNode, namesOf } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
@@ -14,7 +16,7 @@ export function refuseAnyUsed(nodes: readonly ClusterNode[]): void {
     nodes.every(({ view }) => view?.lines.length === nodes.length);
   const hint =
     first && areFormed
-      ? `These nodes already form a cluster. Nothing was changed. See: trib check ${nameOfNode(first)}`
+      ? `These nodes already form a cluster. Nothing was changed. See: ${advice`trib check ${nameOfNode(first)}`}`
       : adviceForRestored(nodes);
   for (const node of nodes) refuseUsed(node, hint);
 }
@@ -23,7 +25,7 @@ export function refuseAnyUsed(nodes: readonly ClusterNode[]): void {
 function adviceForRestored(nodes: readonly ClusterNode[]): string | undefined {
   const loaded = nodes.filter(({ view }) => (view?.keyCount ?? 0) > 0);
   if (loaded.length < 2 || !nodes.every(isAlone)) return undefined;
-  return `Nothing was changed. ${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster. To rebuild it with these keys: trib fix ${loaded.map(nameOfNode).join(' ')}`;
+  return `Nothing was changed. ${loaded.length} nodes have keys but know no other node, as after loading the files of an earlier cluster. To rebuild it with these keys: ${advice`trib fix ${loaded.map(nameOfNode)}`}`;
 }
 
 /** Throws a TribError ("unsafe") that says what the node contains. */
@@ -39,7 +41,7 @@ export function refuseUsed(node: ClusterNode, hint?: string): void {
     hint:
       hint ??
       (others > 0 || node.slotCount === SLOT_COUNT || (node.slotCount > 0 && keys === 0)
-        ? `It is part of a cluster already. Use another node, or see that cluster: trib check ${nameOfNode(node)}`
+        ? `It is part of a cluster already. Use another node, or see that cluster: ${advice`trib check ${nameOfNode(node)}`}`
         : `Use another node, or run FLUSHALL${node.slotCount > 0 ? ' and CLUSTER RESET' : ''} on this one if its data is not needed.`),
   });
 }

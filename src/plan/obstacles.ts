@@ -1,7 +1,10 @@
 /** Finds cluster problems that make a change unsafe. Pure. */
+
 import type { Finding } from '../cluster/finding.ts';
 import { findProblems } from '../cluster/health.ts';
+import { seedsOf } from '../cluster/remedy.ts';
 import { type ClusterNode, mastersOf, nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Transfer } from './steps/move-slots.ts';
@@ -57,10 +60,10 @@ export function refuseTransfers(
   doing: string,
 ): void {
   const blocking = whyNotMoved(topology, transfers, involved);
-  refuse(
-    doing,
-    blocking.length > 0 ? blocking : mastersOf(topology).flatMap((node) => openBesides(node, transfers)),
-  );
+  refuse(doing, blocking);
+  const open = mastersOf(topology).flatMap((node) => openBesides(node, transfers));
+  if (open.length > 0)
+    refuse(doing, [...open, `Finish or cancel that move first: ${advice`trib fix ${seedsOf(topology)}`}`]);
 }
 
 /**
@@ -139,7 +142,7 @@ function isPartOf(topology: Topology, id: string, moves: readonly Move[]): boole
   );
 }
 
-/** A sentence about open slots of the node that the plan would move elsewhere. */
+/** A sentence about open slots of the node that are not part of the planned moves. */
 function openBesides(node: ClusterNode, transfers: readonly Transfer[]): string[] {
   const planned = (sourceId: string, targetId: string): SlotSet =>
     new SlotSet(
@@ -152,6 +155,6 @@ function openBesides(node: ClusterNode, transfers: readonly Transfer[]): string[
   if (besides.length === 0) return [];
   const slots = rangesOf(besides.map(({ slot }) => slot).sort((a, b) => a - b));
   return [
-    `Slots ${formatRanges(slots, ',')} are open on ${nameOfNode(node)}, but the plan would move them elsewhere.`,
+    `${besides.length === 1 ? 'Slot' : 'Slots'} ${formatRanges(slots, ',')} ${besides.length === 1 ? 'is' : 'are'} open on ${nameOfNode(node)}, for a move that is not part of this plan.`,
   ];
 }

@@ -37,6 +37,8 @@ export function planSchema(): v.GenericSchema<unknown, Plan> {
     version: v.literal(PLAN_VERSION),
     seed: address,
     listed: v.exactOptional(v.array(address)),
+    profile: v.exactOptional(v.string()),
+    sourceProfile: v.exactOptional(v.string()),
     options,
     steps: v.array(stepSchema(fields)),
     shards: v.exactOptional(v.array(v.object({ master: node, replicas: nodes }))),

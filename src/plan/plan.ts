@@ -115,6 +115,9 @@ interface AnyPlan {
   readonly seed: Address;
   /** Further addresses without which some nodes could not be reached, such as forwarded ports. */
   readonly listed?: readonly Address[];
+  /** The profiles of the command line that made the plan, by which `trib resume` and `trib apply` connect. */
+  readonly profile?: string;
+  readonly sourceProfile?: string;
   readonly options: MoveOptions;
   readonly steps: readonly Step[];
   /** The affected shards when the plan was made, needed to follow failovers. */

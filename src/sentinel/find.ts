@@ -26,7 +26,9 @@ export function findMasterNamed(
 /** Throws a TribError ("usage") if the master has no such replica. */
 export function findReplica({ name, master, replicas }: WatchedMaster, word: string): Server {
   const address = parseAddress(word);
-  const found = replicas.find((replica) => sameAddress(replica.address, address));
+  const withPort = replicas.filter((replica) => String(replica.address.port) === word.trim());
+  const found =
+    withPort.length === 1 ? withPort[0] : replicas.find((replica) => sameAddress(replica.address, address));
   if (found !== undefined) return found;
   const text = nameOf({ address });
   throw new TribError(

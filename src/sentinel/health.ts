@@ -4,6 +4,7 @@
  * An error means that clients are not served, or that no replica could be promoted; a warning needs attention; a note
  * is for information.
  */
+import { advice } from '../core/advice.ts';
 import { severities } from '../core/severity.ts';
 import type { GroupFinding, GroupFindingKind } from './finding.ts';
 import { type Group, nameOf } from './group.ts';
@@ -47,7 +48,7 @@ function watchesNothing({ seed, masters }: Group): GroupFinding[] {
       severity: 'error',
       message: `Sentinel ${name} watches no master.`,
       nodes: [name],
-      cure: `Name one: \`trib call ${name} sentinel monitor mymaster HOST PORT 2\`.`,
+      cure: `Name one: ${advice`trib call ${name} sentinel monitor mymaster HOST PORT 2`}.`,
     },
   ];
 }

@@ -1,5 +1,6 @@
 /** Decides which replicas a failover on request may promote. Pure. */
 
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { describeLack, divergedReplicas } from './copies.ts';
@@ -27,7 +28,7 @@ export function candidatesFor(
   const leader = leaderOf(group, name);
   if (leader !== undefined)
     throw new TribError('unsafe', `A failover of ${name} is in progress.`, {
-      hint: `${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See trib check ${formatAddress(group.seed)}`,
+      hint: `${nameOf(leader.sentinel)} ends it when all replicas follow the new master, or after its failover-timeout of ${leader.view.failoverTimeoutMs / 1000} s. See ${advice`trib check ${formatAddress(group.seed)}`}`,
     });
   if (master.view === undefined && !force)
     throw new TribError('unsafe', `Master ${nameOf(master)} does not answer, so it cannot hand over.`, {
@@ -62,11 +63,11 @@ export function refuseHandover(group: Group, watched: WatchedMaster, contenders:
   const instead =
     healthy === undefined
       ? ''
-      : ` To promote a replica that is connected: trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`;
+      : ` To promote a replica that is connected: ${advice`trib failover ${seed} ${nameOf(healthy)} --master ${watched.name}`}`;
   throw new TribError(
     'unsafe',
     `${namesOf(unlinked)} would be promoted, but is not connected to its master, so it cannot get the last writes.`,
-    { hint: `Nothing was changed. See trib check ${seed} for the reason.${instead}` },
+    { hint: `Nothing was changed. See ${advice`trib check ${seed}`} for the reason.${instead}` },
   );
 }
 
@@ -88,7 +89,7 @@ export function judgeAge(
       ? `Start ${nameOf(watched.master)} with its data, or promote`
       : 'Promote';
   throw new TribError('unsafe', message, {
-    hint: `Nothing was changed. ${other} a replica that has these writes; see trib check. To discard them, add --allow-data-loss.`,
+    hint: `Nothing was changed. ${other} a replica that has these writes; see ${advice`trib check`}. To discard them, add --allow-data-loss.`,
   });
 }
 

@@ -2,6 +2,7 @@
  * Finds problems of the Sentinels: too few that answer, stale ones, and ones that disagree or do not know each other.
  * Pure.
  */
+import { advice } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { counted } from '../core/counted.ts';
 import { formatAddress, isLoopback } from '../protocol/text/addresses.ts';
@@ -48,7 +49,7 @@ export function majorityOf(voters: number): number {
 export function resetRemedy({ sentinels }: Group, name: string): string {
   const [first] = sentinels.filter(({ view }) => view !== undefined);
   const { host, port } = first?.address ?? { host: 'HOST', port: 26379 };
-  return `If it is gone for good, reset the Sentinels one after another, 30 s apart: \`redis-cli -h ${host} -p ${port} sentinel reset ${name}\`.`;
+  return `If it is gone for good, reset the Sentinels one after another, 30 s apart: ${advice`redis-cli -h ${host} -p ${port} sentinel reset ${name}`}.`;
 }
 
 /** Failovers need the votes of a majority, and the agreement of `quorum` Sentinels that the master is down. */
@@ -76,7 +77,7 @@ function votes(group: Group, watched: WatchedMaster): GroupFinding[] {
   const message = `The quorum of ${name} is ${quorum}, but ${reason}. Its failure would have no consequence.`;
   const cure =
     quorum > voters
-      ? `Lower the quorum: \`trib call ${formatAddress(group.seed)} sentinel set ${name} quorum ${majority}\`.`
+      ? `Lower the quorum: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} quorum ${majority}`}.`
       : 'Start the other Sentinels.';
   return [...findings, found('no-quorum', 'error', watched, message, sentinelsOf(unmet), cure)];
 }
@@ -107,7 +108,7 @@ function strangers(group: Group, watched: WatchedMaster): GroupFinding[] {
     const unaware = others.filter((other) => other.sentinel.id !== sentinel.id);
     if (unaware.length === 0) return [];
     const message = `Sentinel ${nameOf(sentinel)} is not known to ${namesOf(sentinelsOf(unaware))}.`;
-    const cure = `Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: \`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD\`.`;
+    const cure = `Open the port of ${nameOf(master)} to both: Sentinels find each other through the master. If it requires a password, each of them needs it: ${advice`redis-cli -h ${sentinel.address.host} -p ${sentinel.address.port} sentinel set ${name} auth-pass PASSWORD`}.`;
     return [found('unknown-sentinel', 'error', watched, message, [sentinel], cure)];
   });
 }
@@ -158,7 +159,7 @@ function tooFew(group: Group, watched: WatchedMaster): GroupFinding[] {
   if (voters >= fewest) return [];
   const { host, port } = master.address;
   const message = `Only ${counted(voters, 'Sentinel')} ${voters === 1 ? 'watches' : 'watch'} ${name}. If ${voters === 1 ? 'it' : 'one'} fails, no replica can be promoted.`;
-  const cure = `Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: \`sentinel monitor ${name} ${host} ${port} 2\`.`;
+  const cure = `Start Sentinels on other hosts until there are ${fewest}, with this line in their configuration: ${advice`sentinel monitor ${name} ${host} ${port} 2`}.`;
   return [found('few-sentinels', 'warning', watched, message, group.sentinels, cure)];
 }
 

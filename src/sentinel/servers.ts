@@ -3,6 +3,7 @@
 import { tolerableLagBytes } from '../cluster/copies.ts';
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
 import { describeRemedy, redisCli } from '../cluster/remedy.ts';
+import { advice, inMessage } from '../core/advice.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import {
   bestCopy,
@@ -70,13 +71,13 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   const suspecting = ofMaster.filter(({ view }) => isDown(view.flags));
   const failingOver = leaderOf(group, name) !== undefined;
   const own = `Master ${name} (${nameOf(master)})`;
-  const wait = `\`trib wait ${formatAddress(group.seed)}\``;
+  const wait = advice`trib wait ${formatAddress(group.seed)}`;
   const notes = failingOver
     ? [found('failover', 'note', watched, `A failover of ${name} is in progress.`, [master])]
     : [];
   if (master.view === undefined && !ofMaster.some(({ view }) => isMissed(view))) {
     const message = `${own} cannot be reached from here (${reasonOf(master)}), although the Sentinels reach it. Clients get this address from them.`;
-    const cure = `If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: \`sentinel remove ${name}\` and \`sentinel monitor ${name} HOST PORT QUORUM\`.`;
+    const cure = `If clients cannot reach it either, announce another address: set replica-announce-ip on each server, then name the master by it on each Sentinel: ${advice`sentinel remove ${name}`} and ${advice`sentinel monitor ${name} HOST PORT QUORUM`}.`;
     return [...notes, found('unreachable-address', 'error', watched, message, [master], cure)];
   }
   if (master.view === undefined) {
@@ -99,7 +100,7 @@ function masterProblems(group: Group, watched: WatchedMaster): GroupFinding[] {
   if (suspecting.length === 0) return notes;
   const by = namesOf(sentinelsOf(suspecting));
   const message = `${own} answers, but is down according to ${by}.`;
-  const cure = `Open its port to these Sentinels. If it requires a password, they need it: \`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD\`.`;
+  const cure = `Open its port to these Sentinels. If it requires a password, they need it: ${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} auth-pass PASSWORD`}.`;
   return [...notes, found('reported-down', 'error', watched, message, [master], cure)];
 }
 
@@ -115,13 +116,15 @@ function oldCopies(watched: WatchedMaster): GroupFinding[] {
 }
 
 function saveAdvice(replica: Server): string {
-  return `Save the keys now, and copy the RDB file out of the replica's folder: \`${redisCli(replica, 'save')}\`.`;
+  return `Save the keys now, and copy the RDB file out of the replica's folder: ${inMessage(redisCli(replica, 'save'))}.`;
 }
 
 function forceAdvice({ seed }: Group, { name }: WatchedMaster, replica: Server): string {
   const allow =
-    replica.view?.priority === 0 ? `\`${redisCli(replica, 'config set replica-priority 100')}\`, then ` : '';
-  return `${allow}\`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force\``;
+    replica.view?.priority === 0
+      ? `${inMessage(redisCli(replica, 'config', 'set', 'replica-priority', '100'))}, then `
+      : '';
+  return `${allow}${advice`trib failover ${formatAddress(seed)} ${nameOf(replica)} --master ${name} --force`}`;
 }
 
 /** What `check` and `failover` say about a replica with other data than its master. */
@@ -204,7 +207,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const { name, master, replicas } = watched;
   const { host, port } = master.address;
   if (replicas.length === 0) {
-    const cure = `Make an empty server its replica: \`redis-cli -h HOST -p PORT replicaof ${host} ${port}\`.`;
+    const cure = `Make an empty server its replica: ${advice`redis-cli -h HOST -p PORT replicaof ${host} ${port}`}.`;
     const message = `Master ${name} (${nameOf(master)}) has no replica that could take over.`;
     return [found('master-without-replica', 'warning', watched, message, [master], cure)];
   }
@@ -219,7 +222,7 @@ function candidateProblems(group: Group, watched: WatchedMaster): GroupFinding[]
   const chosen = replicas.find((replica) => !isOfUnknownAge(replica));
   const cure =
     isByPriority && chosen !== undefined
-      ? `Allow one: \`${redisCli(chosen, 'config set replica-priority 100')}\`.`
+      ? `Allow one: ${inMessage(redisCli(chosen, 'config', 'set', 'replica-priority', '100'))}.`
       : undefined;
   return [found('no-candidate', severity, watched, message, replicas, cure)];
 }
@@ -241,7 +244,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
       return [found('stale-replica', 'warning', watched, message, [replica], cure)];
     }
     const message = `${own} of ${name} cannot be reached from here (${reasonOf(replica)}), although the Sentinels reach it.`;
-    const cure = `If clients cannot reach it either, announce another address: \`${redisCli(replica, 'config set replica-announce-ip ADDRESS')}\`.`;
+    const cure = `If clients cannot reach it either, announce another address: ${inMessage(redisCli(replica, 'config', 'set', 'replica-announce-ip', 'ADDRESS'))}.`;
     return [found('unreachable-address', 'warning', watched, message, [replica], cure)];
   }
   if (!follows(replica, watched)) {
@@ -253,7 +256,7 @@ function replicaProblems(group: Group, watched: WatchedMaster, replica: Server):
     const otherwise =
       master.view === undefined
         ? ''
-        : ` If not, and its own keys are not needed: \`${redisCli(replica, `replicaof ${master.address.host} ${master.address.port}`)}\`.`;
+        : ` If not, and its own keys are not needed: ${inMessage(redisCli(replica, 'replicaof', master.address.host, String(master.address.port)))}.`;
     const cure = `The Sentinels correct this after some seconds.${otherwise}`;
     const message = `${nameOf(replica)} should be a replica of ${name} (${nameOf(master)}), but ${instead}.`;
     return [found('other-master', 'warning', watched, message, [replica], cure)];
@@ -266,7 +269,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
   const { view } = replica;
   if (view === undefined || master.view === undefined) return [];
   const own = `Replica ${nameOf(replica)}`;
-  const wait = `Wait for it: \`trib wait ${formatAddress(group.seed)} --for replicas\`.`;
+  const wait = `Wait for it: ${advice`trib wait ${formatAddress(group.seed)} --for replicas`}.`;
   if (view.syncing) {
     const message = `${own} is loading the data of its master ${nameOf(master)}.`;
     return [found('replica-without-link', 'warning', watched, message, [replica], wait)];
@@ -283,7 +286,7 @@ function linkProblems(group: Group, watched: WatchedMaster, replica: Server): Gr
     const isPreferred = contendersAmong(candidatesIn(group, watched)).every((one) => one === replica);
     const risk = isPreferred ? ' If the master fails, the Sentinels may promote it without them.' : '';
     const message = `${own} is connected to its master ${nameOf(master)}, but has not applied the last ${lagBytes} bytes of writes.${risk}`;
-    const cure = `See its log and its load. If it was paused by mistake: \`${redisCli(replica, 'client unpause')}\`.`;
+    const cure = `See its log and its load. If it was paused by mistake: ${inMessage(redisCli(replica, 'client', 'unpause'))}.`;
     return [found('replica-behind', 'warning', watched, message, [replica], cure)];
   }
   if (lagBytes <= tolerableLagBytes) return [];
@@ -296,7 +299,7 @@ function priorityNote(watched: WatchedMaster, replica: Server): GroupFinding[] {
   const isOnly = watched.replicas.every(({ view }) => view?.priority === 0);
   if (replica.view?.priority !== 0 || isOnly) return [];
   const message = `Replica ${nameOf(replica)} is never promoted: its replica-priority is 0.`;
-  const cure = `If that is not intended: \`${redisCli(replica, 'config set replica-priority 100')}\`.`;
+  const cure = `If that is not intended: ${inMessage(redisCli(replica, 'config', 'set', 'replica-priority', '100'))}.`;
   return [found('never-promoted', 'note', watched, message, [replica], cure)];
 }
 

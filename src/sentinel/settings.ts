@@ -1,5 +1,7 @@
 /** Finds settings that differ between Sentinels, and passwords with which a server could not follow a new master. Pure. */
+
 import { redisCli } from '../cluster/remedy.ts';
+import { advice, inMessage } from '../core/advice.ts';
 import { groupBy } from '../core/collections.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { found, type GroupFinding } from './finding.ts';
@@ -34,7 +36,7 @@ function differing(group: Group, watched: WatchedMaster): GroupFinding[] {
     if (byValue.size < 2) return [];
     const values = [...byValue].map(([value, its]) => `${value} on ${namesOf(sentinelsOf(its))}`);
     const message = `The Sentinels of ${name} have different values of ${setting}: ${values.join('; ')}.`;
-    const cure = `\`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE\` sets it everywhere.`;
+    const cure = `${advice`trib call ${formatAddress(group.seed)} sentinel set ${name} ${setting} VALUE`} sets it everywhere.`;
     return [found('configuration-drift', 'warning', watched, message, sentinelsOf(watchers), cure)];
   });
 }
@@ -56,7 +58,7 @@ function wrongPasswords(watched: WatchedMaster): GroupFinding[] {
     const isNow = server.role === 'replica' && closed.includes(watched.master);
     const when = isNow ? '' : ' after a failover';
     const message = `${nameOf(server)} cannot replicate from ${namesOf(closed)}${when}: its masterauth is not their password.`;
-    const cure = `\`${redisCli(server, 'config set masterauth PASSWORD')}\`, and the same in its configuration file.`;
+    const cure = `${inMessage(redisCli(server, 'config', 'set', 'masterauth', 'PASSWORD'))}, and the same in its configuration file.`;
     return [found('wrong-password', isNow ? 'error' : 'warning', watched, message, [server], cure)];
   });
 }

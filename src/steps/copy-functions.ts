@@ -7,6 +7,7 @@ import { type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -33,7 +34,7 @@ export async function copyFunctions(step: CopyFunctions, context: StepContext): 
       present.size === wanted.size && [...present].every(([name, code]) => wanted.get(name) === code);
     if (same) return 'already';
     throw new TribError('unsafe', `${formatAddress(target.address)} already has other functions.`, {
-      hint: 'If they are not needed, run FUNCTION FLUSH on it, then trib resume.',
+      hint: `If they are not needed, run FUNCTION FLUSH on it, then ${advice`trib resume`}.`,
     });
   }
   const payload = await source.callOrFail(dump, { repeatable: true });

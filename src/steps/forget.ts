@@ -7,6 +7,7 @@ import { ReplyError, refusal } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
@@ -29,7 +30,7 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
   const giveUp = (reason: string) =>
     new TribError('timeout', `${step.name} is still known to some nodes: ${reason}.`, {
-      hint: 'See trib check. If the node has slots, move them away with trib drain or trib del-node --drain.',
+      hint: `See ${advice`trib check`}. If the node has slots, move them away with trib drain or trib del-node --drain.`,
     });
   await waitFor(context, giveUp, async () => {
     const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));

@@ -5,8 +5,10 @@
  * miss the keys that have not returned yet, create them anew, or delete them in vain. So the owner gives up its claim
  * for a moment and both masters import the slot: they accept MIGRATE, but redirect clients to each other.
  */
+
 import type { Command } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
+import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
@@ -31,7 +33,7 @@ export async function rollBack(step: RollBack, context: StepContext): Promise<'d
   const ofHolder = ownLineOf(lines);
   if (!isMaster(ofHolder) || !isMaster(ofOwner)) {
     throw new TribError('unsafe', `${nameOfRef(step.source)} or ${nameOfRef(step.target)} has failed over.`, {
-      hint: 'Run trib fix --roll-back again.',
+      hint: `Run ${advice`trib fix --roll-back`} again.`,
     });
   }
   const open = new SlotSet([...ofHolder.importing, ...ofOwner.migrating].map(({ slot }) => slot));

@@ -6,6 +6,7 @@ import type { Peer } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
 import type { Context } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef, Step } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -121,7 +122,7 @@ export async function restoreDirective(
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const { host, port } = node.address;
-    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: redis-cli -h ${host} -p ${port} config set ${name} ${value}`;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit(warning(message));
     return false;
   }

@@ -1,7 +1,9 @@
 /** Waits for masters before they receive slots, and after they have received keys. */
+
 import { ConnectionLost } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 
@@ -19,7 +21,7 @@ export async function untilTargetServes(
     String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true })).includes('cluster_state:fail');
   const giveUp = () =>
     new TribError('timeout', `${name} refuses clients (CLUSTERDOWN), so no slot was moved to it.`, {
-      hint: `To find the cause, run trib check ${name}`,
+      hint: `To find the cause, run ${advice`trib check ${name}`}`,
     });
   await waitFor(context, giveUp, async () => {
     if (!(await isDown(target)) || (await isDown(source))) return undefined;

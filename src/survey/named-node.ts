@@ -42,7 +42,7 @@ export async function nodesNamed(
   try {
     const address = parseAddress(word);
     const found = await atAddress(pool, topology.nodes, address);
-    if (found.length > 0) return found;
+    if (found.length > 0 || pool.options.onlyMembers === true) return found;
     // A machine has several addresses, and the cluster knows only one of them.
     const { id } = await findNodeAt(pool, address);
     return topology.nodes.filter((node) => node.id === id);

@@ -6,6 +6,7 @@ import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
 import { stateOf } from '../cluster/node-state.ts';
 import { type ClusterNode, lineIn, type Refusal, type Silence, type Topology } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
 import { messageOf, TribError, type TribErrorOptions } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -87,7 +88,7 @@ export async function notClustered(client: NodeClient): Promise<NodeRefuses> {
       hint:
         hosts.length === 0
           ? 'Restart it with --cluster-enabled yes.'
-          : `Sentinels on ${hosts.join(', ')} watch it. Give trib one of them, usually on port 26379: trib check ${hosts[0]}:PORT`,
+          : `Sentinels on ${hosts.join(', ')} watch it. Give trib one of them, usually on port 26379: ${advice`trib check ${hosts[0] ?? 'HOST'}:PORT`}`,
     },
   );
 }

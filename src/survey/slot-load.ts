@@ -1,11 +1,12 @@
 /** Reads the load counters of slots, and measures the load of every slot over a short time. */
+
 import { type Command, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../cluster/topology.ts';
+import { advice } from '../core/advice.ts';
 import { type Clock, delay } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { shellWord } from '../core/shell-words.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { isUnknownCommand, versionFrom } from '../protocol/text/server-replies.ts';
@@ -116,12 +117,12 @@ function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoC
       hint: 'This requires Valkey 8.0 or Redis 8.2.',
     });
   }
-  const value = shellWord(settingForLoad(versionFrom(node.view), missing.countsMemory));
+  const value = settingForLoad(versionFrom(node.view), missing.countsMemory);
   return new TribError(
     'failed',
     `${name} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
     {
-      hint: `To enable the counters on all nodes: trib call ${name} config set cluster-slot-stats-enabled ${value}`,
+      hint: `To enable the counters on all nodes: ${advice`trib call ${name} config set cluster-slot-stats-enabled ${value}`}`,
     },
   );
 }

@@ -1,6 +1,8 @@
 /** Builds CLUSTER SETSLOT commands, and sends them so that all take effect. Callers determine their order. */
+
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
@@ -100,7 +102,7 @@ export function refuseAny(client: NodeClient, commands: readonly Command[], repl
     if (!(reply instanceof ReplyError)) continue;
     if (isNotMasterError(reply.message)) {
       throw new TribError('unsafe', `${formatAddress(client.address)} is no longer a master.`, {
-        hint: 'It failed over while slots were moving. See trib check, then make a new plan.',
+        hint: `It failed over while slots were moving. See ${advice`trib check`}, then make a new plan.`,
       });
     }
     if (lacksReplicas(reply)) throw new SetSlotNotReplicated(client);

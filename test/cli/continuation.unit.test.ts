@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { commandWithAccess } from '../../src/cli/advised-access.ts';
+import { accessOf } from '../../src/cli/connection.ts';
 import { commandToContinue } from '../../src/cli/continuation.ts';
-import { tlsOf, tlsWords } from '../../src/cli/tls-flags.ts';
+import { parseCluster } from '../../src/cli/seeds.ts';
+import { tlsOf } from '../../src/cli/tls-flags.ts';
 import type { Plan } from '../../src/plan/plan.ts';
 
 const plan = { seed: { host: '127.0.0.1', port: 7000 } } as Plan;
@@ -8,15 +11,16 @@ const flags = { tls: true, insecure: true, cacert: '/my files/ca.crt', sni: 'nod
 
 describe('the command line to continue', () => {
   it('contains the connection flags, quoted for a shell', () => {
-    expect(commandToContinue(plan, undefined, ['--user', "o'neill", ...tlsWords(flags, false)])).toBe(
+    const cluster = { addresses: [], settings: { ...flags, user: "o'neill" } };
+    expect(commandWithAccess(commandToContinue(plan, undefined, []), { cluster })).toBe(
       "trib resume 127.0.0.1:7000 --yes --user 'o'\\''neill' --tls --insecure --cacert '/my files/ca.crt' --sni node",
     );
     expect(commandToContinue(plan, 'plan.json', [])).toBe('trib apply plan.json --yes');
   });
 
-  it('contains --tls if a URL requested TLS', () => {
-    expect(tlsWords({ tls: false, insecure: false }, true)).toEqual(['--tls']);
-    expect(tlsWords({ tls: false, insecure: false }, false)).toEqual([]);
+  it('contains --tls if a URL requested TLS', async () => {
+    const { sides } = await accessOf({ insecure: true }, await parseCluster(['rediss://a:1']));
+    expect(commandWithAccess('trib check', sides)).toBe('trib check a:1 --tls --insecure');
   });
 
   it.each([
@@ -24,6 +28,6 @@ describe('the command line to continue', () => {
     [{ tls: false, insecure: false, sni: 'x' }, '--sni needs --tls.'],
     [{ tls: true, insecure: false, key: 'x' }, '--cert and --key must be used together.'],
   ])('TLS flags conflict: %j', async (given, message) => {
-    await expect(tlsOf(given, false)).rejects.toThrow(message);
+    await expect(tlsOf(given)).rejects.toThrow(message);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { seedsOf, takeSeeds } from '../../src/cli/seeds.ts';
+import { clusterOf, takeCluster } from '../../src/cli/seeds.ts';
 import { formatAddress } from '../../src/protocol/text/addresses.ts';
 
 describe('addresses on the command line', () => {
@@ -23,8 +23,8 @@ describe('addresses on the command line', () => {
       ['7000', '::1', '7001'],
       ['127.0.0.1:7000', '[::1]:7001'],
     ],
-  ])('%j', (words, addresses) => {
-    expect(seedsOf(words).map(formatAddress)).toEqual(addresses);
+  ])('%j', async (words, addresses) => {
+    expect((await clusterOf(words)).seeds.map(formatAddress)).toEqual(addresses);
   });
 
   it.each([
@@ -37,13 +37,13 @@ describe('addresses on the command line', () => {
       ['set', ' k '],
     ],
     [['a 1\r', 'get'], ['a:1'], ['get']],
-  ])('%j, followed by other arguments', (words, addresses, rest) => {
-    const taken = takeSeeds(words);
-    expect(taken.seeds.map(formatAddress)).toEqual(addresses);
+  ])('%j, followed by other arguments', async (words, addresses, rest) => {
+    const taken = await takeCluster(words, 1);
+    expect(taken.cluster.seeds.map(formatAddress)).toEqual(addresses);
     expect(taken.rest).toEqual(rest);
   });
 
-  it.each([[[]], [['a']], [['a:0']], [['http://a:1']], [['a:1', 'b']]])('refuses %j', (words) => {
-    expect(() => seedsOf(words)).toThrow(expect.objectContaining({ code: 'usage' }));
+  it.each([[[]], [['a']], [['a:0']], [['http://a:1']], [['a:1', 'b']]])('refuses %j', async (words) => {
+    await expect(clusterOf(words)).rejects.toThrow(expect.objectContaining({ code: 'usage' }));
   });
 });

@@ -12,10 +12,13 @@ import type { Command } from '@oclif/core/command';
 import { Config } from '@oclif/core/config';
 import { boolean } from '@oclif/core/flags';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { Document } from 'yaml';
 import * as askPassword from '../../src/cli/ask-password.ts';
 import { Journal } from '../../src/cli/journal.ts';
 import { commandOptions } from '../../src/cli/oclif-config.ts';
+import * as passCommand from '../../src/cli/pass-command.ts';
 import * as planStore from '../../src/cli/plan-store.ts';
+import * as profiles from '../../src/cli/profiles/file.ts';
 import * as sessions from '../../src/cli/session.ts';
 import * as authorities from '../../src/cli/system-authorities.ts';
 import * as tls from '../../src/client/tls.ts';
@@ -57,6 +60,7 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   failover: ['a:1 b:2', 'a:1'],
   import: ['a:1 --from b:2'],
   locate: ['a:1 key'],
+  profile: ['add prod a:1'],
   rebalance: ['a:1', 'a:1 --by cpu'],
   'replace-node': ['a:1 b:2 c:3'],
   reshard: ['a:1 --from all --to b:2 --slots 1', 'a:1 --to b:2 --range 1'],
@@ -82,6 +86,8 @@ const values: Readonly<Record<string, string>> = {
   'HOST:PORT': 'c:3',
   'HOST:PORT|DIR': 'c:3',
   MS: '777',
+  'pass-command': 'print-password',
+  'from-pass-command': 'print-password',
 };
 
 /** Flags that are only accepted for compatibility. */
@@ -121,6 +127,15 @@ beforeAll(async () => {
       if (typeof value === 'function') intercept(module, name, askingOperation);
   }
   intercept(up, 'startAndShow');
+  intercept(passCommand, 'credentialsByCommand', () => ({ password: 'printed' }));
+  vi.spyOn(profiles, 'changeProfiles').mockImplementation(async (change) => {
+    const document = new Document({ profiles: {} });
+    change(document, []);
+    record.push(document.toString());
+    // Without --replace, a profile of that name is refused.
+    const again = async () => change(document, [{ name: 'prod', addresses: [], settings: {} }]);
+    record.push(await again().catch(() => 'refused'));
+  });
   intercept(down, 'down', nothing);
   intercept(status, 'status', nothing);
   intercept(planStore, 'writePlan');
@@ -132,10 +147,10 @@ beforeAll(async () => {
   vi.spyOn(tls, 'holdsCertificate').mockReturnValue(true);
   vi.spyOn(tls, 'tlsSettings').mockImplementation((given) => given as never);
   const { processSession } = sessions;
-  vi.spyOn(sessions, 'processSession').mockImplementation((mode, colour, access) => {
-    record.push(mode, colour);
+  vi.spyOn(sessions, 'processSession').mockImplementation((output, access) => {
+    record.push(output);
     const write = (): number => record.push('output');
-    return { ...processSession(mode, colour, access), canAsk: true, write, writeError: write };
+    return { ...processSession(output, access), canAsk: true, write, writeError: write };
   });
   config = await Config.load(await commandOptions(join(src, '..')));
 });

@@ -9,11 +9,9 @@ import { inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
-import type { Session } from '../session.ts';
 import { rootFindings } from './advice.ts';
 import { labelled } from './marks.ts';
 import { nodeLines } from './node-lines.ts';
-import { withAccess } from './terminal/text.ts';
 
 export function checkLines(topology: Topology, findings: readonly Finding[], showsNodes = true): string[] {
   const has = (kind: FindingKind): boolean => findings.some((finding) => finding.kind === kind);
@@ -38,7 +36,7 @@ export function checkLines(topology: Topology, findings: readonly Finding[], sho
 }
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */
-export function remedyLines(findings: readonly Finding[], session: Pick<Session, 'accessWords'>): string[] {
+export function remedyLines(findings: readonly Finding[]): string[] {
   const lines = rootFindings(findings)
     .filter(
       ({ kind, severity, cure }) => cure !== undefined && (severity !== 'note' || kind === 'not-in-cluster'),
@@ -47,7 +45,7 @@ export function remedyLines(findings: readonly Finding[], session: Pick<Session,
       message,
       ...remedies.flatMap(({ command, ...remedy }) => [
         `  - ${describeRemedy(remedy)}`,
-        ...(command === undefined ? [] : [`      ${withAccess(command, session)}`]),
+        ...(command === undefined ? [] : [`      ${command}`]),
       ]),
     ]);
   return lines.length === 0 ? [] : ['>>> What to do, in this order', ...lines];

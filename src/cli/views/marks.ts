@@ -1,4 +1,5 @@
 /** Marks a line as a success, a note, a warning or an error: by a word in a pipe, by a coloured sign on a terminal. */
+import { plainMessage } from '../advised-access.ts';
 import type { Session } from '../session.ts';
 
 const words = { done: '[OK]', note: '[NOTE]', warning: '[WARNING]', error: '[ERR]' };
@@ -8,7 +9,7 @@ export const markColours = { done: 'green', note: 'cyan', warning: 'yellow', err
 export type Mark = keyof typeof words;
 
 export function labelled(mark: Mark, text: string): string {
-  return `${words[mark]} ${text}`;
+  return `${words[mark]} ${plainMessage(text)}`;
 }
 
 export function paintedSign(mark: Mark, { paint, signs }: Pick<Session, 'paint' | 'signs'>): string {

@@ -20,6 +20,8 @@ export interface Output<P extends Plan = Plan> {
   readonly terminal?: TerminalOutput<P>;
   /** What the findings of a check are to the operation: its result, the faults to repair, or not worth showing. */
   readonly findings?: 'result' | 'repaired' | 'hidden';
+  /** Everything that a pipe gets is the result, so --quiet leaves it as it is. */
+  readonly isAllResult?: boolean;
   /** --json has the numbers of moved slots and keys even if the plan moves nothing. */
   readonly countsMoves?: boolean;
   /** By default the texts are those for moving slots. */

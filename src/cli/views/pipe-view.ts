@@ -84,8 +84,7 @@ export class PipeView implements View {
         this.#retrying(`*** ${formatAddress(event.node)}: ${event.reason} (trying again)`);
         break;
       case 'replied':
-        this.#replies[event.ok ? 'ok' : 'failed']++;
-        this.#print(...(own ?? [`${formatAddress(event.node)}: ${rawText(event.reply)}`]));
+        this.#replied(event, own);
         break;
       case 'note':
         this.#print(labelled(event.severity, event.message));
@@ -132,6 +131,12 @@ export class PipeView implements View {
     }
     this.#findings = findings;
     this.#print(...checkLines(topology, findings, !this.#lines.checksQuietly));
+  }
+
+  #replied({ node, ok, reply }: TribEvent & { type: 'replied' }, own: readonly string[] | undefined): void {
+    this.#replies[ok ? 'ok' : 'failed']++;
+    if (own === undefined) this.#session.writeData(`${formatAddress(node)}: ${rawText(reply)}\n`);
+    else this.#print(...own);
   }
 
   /** Prints repeated reasons only once. */

@@ -5,16 +5,20 @@ import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import type { Account, MemoryEstimate, Preflight } from '../../plan/reports.ts';
 
-/** Only a dry run also shows the rules that passed, and the memory of nodes without a limit. Refusals are errors. */
+/** Above this share of its limit, the memory of a node is worth a note. */
+const tightShare = 0.8;
+
+/** Shows the memory of nodes with a limit in a dry run, and otherwise if it is tight. Refusals are errors. */
 export function preflightNotes({ results, memory }: Preflight, isDry: boolean): TribEvent[] {
-  const passed = results.filter(({ outcome }) => outcome === 'passed').map(({ rule }) => rule);
   return [
     ...memory
-      .filter(({ limitBytes }) => isDry || limitBytes !== null)
+      .filter(
+        ({ usedBytes, estimatedBytes, limitBytes }) =>
+          limitBytes !== null && (isDry || (estimatedBytes ?? usedBytes) > tightShare * limitBytes),
+      )
       .map(memoryText)
       .sort()
       .map(note),
-    ...(isDry && passed.length > 0 ? [note(`Preflight checks passed: ${passed.join(', ')}.`)] : []),
     ...objectionNotes(results.filter(({ outcome }) => outcome !== 'passed' && outcome !== 'refused')),
   ];
 }
@@ -34,12 +38,16 @@ function objectionNotes(results: Preflight['results']): TribEvent[] {
 
 function memoryText({ node, usedBytes, estimatedBytes, limitBytes }: MemoryEstimate): string {
   const after = estimatedBytes === null ? '' : `, about ${byteCount(estimatedBytes)} afterwards`;
-  const limit = limitBytes === null ? 'no limit' : `limit ${byteCount(limitBytes)}`;
-  return `Memory of ${node}: ${byteCount(usedBytes)} now${after}, ${limit}.`;
+  return `Memory of ${node}: ${byteCount(usedBytes)} now${after}, limit ${byteCount(limitBytes ?? 0)}.`;
 }
 
-/** Nothing if no key was involved. */
-export function accountNotes({ sent, found, evicted, leftOnSource, onSource }: Account): TribEvent[] {
+/** Nothing if no key was involved. A terminal also leaves out an account that adds up; a log keeps it as evidence. */
+export function accountNotes(
+  { sent, found, evicted, leftOnSource, onSource }: Account,
+  isTerminal: boolean,
+): TribEvent[] {
+  if (isTerminal && found === sent && evicted + (leftOnSource ?? 0) === 0 && (onSource ?? sent) === sent)
+    return [];
   if (sent + evicted + (leftOnSource ?? onSource ?? 0) === 0) return [];
   const parts = [
     `${sent} sent`,

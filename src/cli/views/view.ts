@@ -1,25 +1,41 @@
 /** Views show the events of an operation. They never change its course. */
 
+import type { TribEvent } from '../../context/events.ts';
+import { eventWithAccess } from '../advised-access.ts';
 import type { Session } from '../session.ts';
 import type { Output, View } from './output.ts';
 
-/** Creates the view for the session. It shows findings with the severities of the session's dialect. */
-export async function viewFor(session: Session, output: Output): Promise<View> {
-  const view = await viewOfMode(session, output);
+/**
+ * Creates the view for the session. It shows findings with the severities of the session's dialect, and advised
+ * commands with its access. `needsPlan`: the operator is asked about the plan, or has asked for it.
+ */
+export async function viewFor(session: Session, output: Output, needsPlan = false): Promise<View> {
+  const view = await viewOfMode(session, output, needsPlan);
   const judge = session.dialect?.judge;
-  if (judge === undefined) return view;
+  const isQuiet = session.isQuiet && session.mode === 'human';
+  let hidden: TribEvent | undefined;
   return {
     reports: view.reports,
-    show: (event) =>
-      view.show(
-        event.type === 'checked' ? { ...event, findings: judge(event.findings, event.topology) } : event,
-      ),
+    show(given) {
+      const judged =
+        given.type === 'checked' && judge
+          ? { ...given, findings: judge(given.findings, given.topology) }
+          : given;
+      const event = eventWithAccess(judged, session.sides);
+      if (isQuiet && event.type === 'note' && event.severity === 'note') {
+        hidden = event;
+        return;
+      }
+      // If there was nothing to do, the last note is the result.
+      if (event.type === 'finished' && event.unchanged && hidden !== undefined) view.show(hidden);
+      view.show(event);
+    },
     pause: () => view.pause(),
   };
 }
 
 /** Loads the code for terminals only if needed. */
-async function viewOfMode(session: Session, output: Output): Promise<View> {
+async function viewOfMode(session: Session, output: Output, needsPlan: boolean): Promise<View> {
   switch (session.mode) {
     case 'json':
       return new (await import('./json-view.ts')).JsonView(session, output);
@@ -28,9 +44,11 @@ async function viewOfMode(session: Session, output: Output): Promise<View> {
       return { show: (event) => session.write(`${eventLine(event)}\n`), pause() {} };
     }
     case 'human': {
-      return session.isTerminal
-        ? new (await import('./terminal/terminal-view.ts')).TerminalView(session, output)
-        : new (await import('./pipe-view.ts')).PipeView(session, output);
+      if (!session.isTerminal && (!session.isQuiet || output.isAllResult))
+        return new (await import('./pipe-view.ts')).PipeView(session, output);
+      const { TerminalView } = await import('./terminal/terminal-view.ts');
+      const width = session.isTerminal ? session.width : Number.POSITIVE_INFINITY;
+      return new TerminalView({ ...session, width }, output, needsPlan || !session.isQuiet);
     }
   }
 }

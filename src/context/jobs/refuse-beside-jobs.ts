@@ -4,6 +4,7 @@ import { findProblems } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { Conflict } from './conflict.ts';
 import type { JobContext } from './job.ts';
@@ -30,7 +31,7 @@ export async function refuseBesideJobs(context: JobContext, topology: Topology):
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = seedsOf(topology);
   return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {
-    hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: trib pace ${seed}`,
+    hint: `Nothing was changed. Wait until it ends. To show, pause or speed it up: ${advice`trib pace ${seed}`}`,
   });
 }
 

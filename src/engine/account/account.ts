@@ -12,6 +12,7 @@ import type { TribEvent } from '../../context/events.ts';
 import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch } from '../../context/guards/target-guard.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -224,7 +225,7 @@ function unverified(failed: string, { plan }: Facts): TribError {
     'failed',
     `${failed} no longer answers, so the keys that it received cannot be counted.`,
     {
-      hint: `See trib check ${seedsOf(plan)}`,
+      hint: `See ${advice`trib check ${seedsOf(plan)}`}`,
     },
   );
 }

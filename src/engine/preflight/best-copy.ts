@@ -1,8 +1,10 @@
 /** Refuses plans that discard the best copy of some keys, unless the operator allows it. Pure. */
+
 import { describeAge } from '../../cluster/copy-age.ts';
 import { describeState } from '../../cluster/node-state.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { type DataLoss, findDataLoss, mayDiscardKeys } from '../../plan/data-loss.ts';
 import { describeStep, type NodeRef, nameOfRef } from '../../plan/plan.ts';
@@ -13,7 +15,7 @@ export const bestCopyRule: Rule = {
   holds: 'No step discards the best copy of any keys.',
   judge({ plan, topology, options, unheld = [] }) {
     if (!mayDiscardKeys(plan) && unheld.length === 0) return undefined;
-    const remedy = `To see the copies and how to keep them: \`trib check ${seedsOf(topology)}\`. To discard the keys, add --allow-data-loss.`;
+    const remedy = `To see the copies and how to keep them: ${advice`trib check ${seedsOf(topology)}`}. To discard the keys, add --allow-data-loss.`;
     const losses = findDataLoss(plan, topology).map((loss): Objection => {
       const message = describeLoss(loss, topology);
       return options.allowDataLoss === true

@@ -3,6 +3,7 @@
 import { isFullCache, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { groupBy } from '../../core/collections.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -110,7 +111,9 @@ function judgeRoom({ id, name, info }: Server, flows: readonly Flow[], facts: Fa
   const remedy = [
     `Raise maxmemory${flows.some(isWritten) ? ', or send fewer keys there' : ''}.`,
     ...(evicts || !flows.some(isWritten) ? ['To proceed anyway, add --allow-eviction.'] : []),
-    ...(canRollBack ? [`To undo the half-done moves: \`trib fix ${seedsOf(plan)} --roll-back\`.`] : []),
+    ...(canRollBack
+      ? [`To undo the half-done moves: ${advice`trib fix ${seedsOf(plan)} --roll-back`}.`]
+      : []),
   ].join(' ');
   return [{ outcome: 'refused', message: `${excess}: it would ${effect}.`, remedy }];
 }

@@ -4,7 +4,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, planFlags, waitForNodesFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { impliedCluster, isProfileName, type NamedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import type { Topology } from '../../cluster/topology.ts';
@@ -45,8 +45,9 @@ export class AddNode extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(AddNode);
-    const { newNode, seeds } = nodesIn(words);
-    const session = await this.session(flags, [newNode, ...seeds]);
+    const { newNode, cluster } = await nodesIn(words, flags['master-id']);
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster, { newNodes: [newNode] });
     const [seed = newNode] = seeds;
     writeHeadline(session, `Adding node ${formatAddress(newNode)} to cluster ${formatAddress(seed)}`);
     // Never asks, as redis-cli: existing data is not touched.
@@ -75,11 +76,20 @@ function refuseLoneNode({ nodes, seed }: Topology): void {
   });
 }
 
-function nodesIn(words: readonly string[]): { newNode: Endpoint; seeds: readonly Endpoint[] } {
-  if (words.length === 0) throw wrongWords('Missing NEW_HOST:PORT.', AddNode.usage);
+async function nodesIn(
+  words: readonly string[],
+  master: string | undefined,
+): Promise<{ newNode: Endpoint; cluster: NamedCluster }> {
+  const [first] = words;
+  if (first === undefined) throw wrongWords('Missing NEW_HOST:PORT.', AddNode.usage);
+  if (isProfileName(first)) throw wrongWords('The new node comes first, then the cluster.', AddNode.usage);
   const { endpoint: newNode, rest } = takeEndpoint(words);
-  if (rest.length === 0) throw wrongWords('Missing EXISTING_HOST:PORT.', AddNode.usage);
-  const { seeds, rest: more } = takeSeeds(rest);
+  if (rest.length === 0) {
+    const cluster = await impliedCluster({ nodes: [master] });
+    if (cluster === undefined) throw wrongWords('Missing EXISTING_HOST:PORT.', AddNode.usage);
+    return { newNode, cluster };
+  }
+  const { cluster, rest: more } = await takeCluster(rest, 0);
   refuseMore(more, AddNode.usage);
-  return { newNode, seeds };
+  return { newNode, cluster };
 }

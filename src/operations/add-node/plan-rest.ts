@@ -1,4 +1,5 @@
 /** Plans what is left of `trib add-node --if-not-exists` for a node that may have joined already. Pure. */
+
 import { isSettled, withViews } from '../../cluster/merge.ts';
 import {
   answeringNodes,
@@ -11,6 +12,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
@@ -90,6 +92,6 @@ function knows({ view }: ClusterNode, { id }: ClusterNode): boolean {
 function otherRole(topology: Topology, node: ClusterNode, difference: string): TribError {
   const name = nameOfNode(node);
   return new TribError('unsafe', `${name} is in the cluster as ${roleOf(topology, node)}, ${difference}.`, {
-    hint: `Nothing was changed. To accept its role, leave out --replica and --master-id. To change it, remove the node first: trib del-node ${formatAddress(topology.seed)} ${name}`,
+    hint: `Nothing was changed. To accept its role, leave out --replica and --master-id. To change it, remove the node first: ${advice`trib del-node ${formatAddress(topology.seed)} ${name}`}`,
   });
 }

@@ -1,4 +1,5 @@
 /** Plans how a new, empty node joins a cluster. Pure. Source: redis-cli.c clusterManagerCommandAddNode. */
+
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
   answeringNodes,
@@ -9,6 +10,7 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
@@ -74,7 +76,7 @@ export function refuseNewcomer(topology: Topology, { node, libraries }: Newcomer
   refuseClone(topology, node);
   if (nodeById(topology, node.id) !== undefined) {
     throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is already in this cluster.`, {
-      hint: 'To list the nodes of the cluster, use trib nodes.',
+      hint: `To list the nodes of the cluster, use ${advice`trib nodes`}.`,
     });
   }
   refuseUsed(node);

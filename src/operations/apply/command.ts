@@ -2,6 +2,7 @@
 
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import type { Others } from '../../cli/connection.ts';
 import {
   type ChangeFlags,
   dataLossFlags,
@@ -13,14 +14,19 @@ import {
 import type { Unfinished } from '../../cli/journal.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';
+import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { type RestartFlags, restartFlags } from '../../cli/restart-flags.ts';
 import { Runner } from '../../cli/runner.ts';
+import { type NamedCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { TribError } from '../../core/errors.ts';
+import { nodesInPlan } from '../../plan/assess.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
-import { type Address, parseEndpoints } from '../../protocol/text/addresses.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { sameAddress } from '../../protocol/text/addresses.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { parseTopologyFile } from '../topology/file.ts';
 import { output } from '../topology/lines.ts';
@@ -33,7 +39,7 @@ export class Apply extends TribCommand {
   static override summary = 'Run a saved plan, or change a cluster to match a topology file.';
   static override description =
     'FILE is a plan that was saved with --plan, or a topology file (docs/topology-file.md).\n\nPlan: steps that are done are skipped, so applying a plan again finishes it. If the plan no longer fits the cluster, nothing is changed and the exit code is 5. HOST:PORT lists the present addresses of its nodes, such as other forwarded ports.\n\nTopology file: new nodes join, replicas take over, slots move and replicas are assigned to their masters where the cluster differs from the file. Nodes that are not in the file are reported; --prune removes them.';
-  static override usage = 'apply FILE [HOST:PORT]';
+  static override usage = 'apply FILE [HOST:PORT|@NAME]';
   static override examples = [
     '<%= config.bin %> reshard 127.0.0.1:7000 --from all --to 8f30 --slots 100 --plan move.json --yes',
     '<%= config.bin %> apply move.json',
@@ -56,23 +62,25 @@ export class Apply extends TribCommand {
     const { flags, words, given } = await this.read(Apply);
     const [file, ...others] = words;
     const oneFile = new TribError('usage', 'Expected one FILE: a plan or a topology file.');
-    if (file === undefined || !others.every((word) => /(^|:)\d+\b/.test(word))) throw oneFile;
-    const seeds = parseEndpoints(others);
+    if (file === undefined || !others.every((word) => /^@|(^|:)\d+\b/.test(word))) throw oneFile;
+    const named = await parseCluster(others);
     const text = await readNamedFile(file, { mayBePlan: true });
     if (!isPlan(text)) {
-      if (seeds.length > 0) throw oneFile;
+      if (named.seeds.length > 0 && named.profile === undefined) throw oneFile;
       refuseFlags(
         given,
         Object.keys({ ...sourceFlags, ...restartFlags }),
         `--FLAG only works with plans, and ${file} is a topology file`,
       );
       const layout = await parseTopologyFile(text, nameOfFile(file));
-      return applyTopology(layout, flags, await this.session(flags, [], []));
+      const session = await this.session(flags, named);
+      await refuseOtherCluster(layout.nodes, nameOfFile(file), session);
+      return applyTopology(layout, flags, session);
     }
     const plan = parsePlan(text);
     const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
     refuseFlags(given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
-    await applyPlan({ file, plan }, seeds, flags, await this.session(flags, seeds, []));
+    await applyPlan({ file, plan }, flags, await this.session(flags, ...(await clustersOfPlan(plan, named))));
   }
 }
 
@@ -101,10 +109,28 @@ function applyTopology(layout: Layout, flags: FlagsOf<typeof Apply.flags>, sessi
   );
 }
 
+/** The cluster and the source of a plan: its own profiles, unless the command line names another for the cluster. */
+export async function clustersOfPlan(plan: Plan, named: NamedCluster): Promise<[NamedCluster, Others]> {
+  const byName = (name: string | undefined): Promise<NamedCluster> =>
+    parseCluster(name === undefined ? [] : [`@${name}`]);
+  const cluster = named.seeds.length > 0 ? named : await byName(plan.profile);
+  const source = await byName(plan.sourceProfile);
+  const { profile } = source;
+  const addresses = stepsOf(plan.steps, 'import-keys').map((step) => step.source);
+  if (
+    profile !== undefined &&
+    !addresses.every((one) => profile.addresses.some((own) => sameAddress(own, one)))
+  )
+    throw new TribError(
+      'unsafe',
+      `The source of this plan is not an address of @${profile.name}. Run the import again.`,
+    );
+  return [cluster, { source, sharesTls: true }];
+}
+
 /** Runs the unfinished steps of a plan. */
 export async function applyPlan(
   { file, plan }: Pick<Unfinished, 'file' | 'plan'>,
-  seeds: readonly Address[],
   flags: ChangeFlags & RestartFlags,
   session: Session,
 ): Promise<void> {
@@ -114,6 +140,8 @@ export async function applyPlan(
       `--exec and --restart-timeout only work with the plan of a restart, not of ${plan.operation}.`,
     );
   const means = restartMeansOf(flags);
+  const { seeds } = session.cluster;
+  await refuseOtherCluster([{ address: plan.seed }, ...nodesInPlan(plan)], nameOfFile(file), session);
   const runner = new Runner(session, {
     output: await outputOf(plan),
     planOrigin: file,

@@ -3,7 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { output } from './lines.ts';
 import { backup } from './run.ts';
@@ -24,11 +24,12 @@ export class Backup extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Backup);
-    const { seeds, rest } = takeSeeds(words);
+    const { cluster, rest } = await takeCluster(words, /^\d+$/.test(words[0] ?? '') ? 0 : 1);
+    const { seeds } = cluster;
     const [dir, ...others] = rest;
     if (dir === undefined || dir === '' || others.length > 0)
       throw wrongWords('Expected one DIR for the backup.', Backup.usage);
-    const session = await this.session(flags, seeds);
+    const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output });
     await runner.run(backup({ ...runner.options, seeds, dir, partial: flags.partial }));
   }

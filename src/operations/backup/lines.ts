@@ -1,9 +1,11 @@
 /** Output of `trib backup`; pipes get redis-cli's lines. Source: redis-cli.c clusterManagerCommandBackup. */
 
 import { join } from 'node:path';
+import { messageWithAccess } from '../../cli/advised-access.ts';
 import type { Session } from '../../cli/session.ts';
 import type { EventOf, Output } from '../../cli/views/output.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
+import { advice } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { NODES_FILE } from '../../plan/backup-manifest.ts';
@@ -41,6 +43,10 @@ function terminalLines(event: EventOf<'backup-made'>, session: Session): string[
   return [
     ...(missingSlots === '' ? [] : notice('warning', missing, session)),
     ...notice('done', `${saved} to ${event.dir} (${byteCount(total('bytes'))})`, session),
-    ...notice('note', `To restore them: \`trib restore ${event.dir} HOST:PORT\``, session),
+    ...notice(
+      'note',
+      `To restore them: ${messageWithAccess(advice`trib restore ${event.dir} HOST:PORT`, session.sides)}`,
+      session,
+    ),
   ];
 }

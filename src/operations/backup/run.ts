@@ -14,6 +14,7 @@ import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts
 import type { Context } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -121,7 +122,7 @@ function whyNotWhole(findings: readonly Finding[]): string[] {
 
 function notWhole(reasons: readonly string[]): TribError {
   return new TribError('unsafe', `The cluster cannot be saved completely:\n  ${reasons.join('\n  ')}`, {
-    hint: 'Wait until no slots move, or repair the cluster with trib fix. To save only the available data, add --partial.',
+    hint: `Wait until no slots move, or repair the cluster with ${advice`trib fix`}. To save only the available data, add --partial.`,
   });
 }
 

@@ -5,7 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
@@ -59,17 +59,18 @@ export class Call extends TribCommand {
   override async run(): Promise<void> {
     const { own, words } = splitCall(this.argv, ownFlags);
     const { flags } = await this.read(Call, own);
-    const { seeds, rest: command } = takeSeeds(words);
+    const { cluster, rest: command } = await takeCluster(words, 1);
+    const { seeds } = cluster;
     if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
-    const session = await this.session(flags, seeds);
-    if (session.mode === 'human' && !session.isTerminal) {
+    const session = await this.session(flags, cluster);
+    if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) {
       const shown = redact(withoutPasswords(command).join(' '), [
         session.connection.credentials?.password ?? '',
       ]);
       session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
     }
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
-    const runner = new Runner(session, { output: {} });
+    const runner = new Runner(session, { output: { isAllResult: true } });
     await runner.run(
       call({ ...runner.options, seeds, command, only, master: flags.master, timeoutMs: flags.timeout }),
     );

@@ -2,24 +2,10 @@
  * Splits the arguments of `trib call` into flags of trib and the Redis command, whose arguments may look like flags
  * and may repeat. Flags before the command belong to trib.
  */
+import { valuedConnectionFlags } from '../../cli/connection.ts';
 
 /** Flags of trib that take a value. */
-const withValue = new Set([
-  '-a',
-  '--pass',
-  '--user',
-  '--timeout',
-  '--connect-timeout',
-  '--proxy',
-  '--master',
-  '--cacert',
-  '--cacertdir',
-  '--cert',
-  '--key',
-  '--sni',
-  '--tls-ciphers',
-  '--tls-ciphersuites',
-]);
+const withValue = new Set([...valuedConnectionFlags, '--timeout', '--master']);
 
 export interface SplitCall {
   /** For the flag parser. */

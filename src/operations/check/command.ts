@@ -3,7 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { check } from './run.ts';
@@ -27,8 +27,9 @@ export class Check extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Check);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output });
     const searchOwners = flags['search-multiple-owners'];
     await runner.run(check({ ...runner.options, seeds, searchOwners, judge: session.dialect?.judge }));

@@ -17,7 +17,7 @@ export const output: Output = {
   findings: 'result',
   pipe: {
     on: { 'slots-examined': slotReportLines },
-    finished: (_, { findings }, session) => remedyLines(findings, session),
+    finished: (_, { findings }) => remedyLines(findings),
   },
 };
 

@@ -6,6 +6,7 @@ export function fishCompletion({ commands }: Completion): string {
   return [
     '# Completion of trib for fish. To use it: trib completion fish > ~/.config/fish/completions/trib.fish',
     'complete -c trib -f',
+    `complete -c trib -n 'string match -q -- "@*" (commandline -ct)' -a '@local (trib profile list --quiet 2>/dev/null)'`,
     ...commands.map(
       ({ name, summary }) => `complete -c trib -n __fish_use_subcommand -a ${name} -d ${fishQuoted(summary)}`,
     ),

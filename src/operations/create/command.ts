@@ -5,9 +5,12 @@ import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { approvesAll } from '../../cli/environment.ts';
 import { type FlagsOf, planFlags, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
+import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
+import { parseCluster, takeProfile } from '../../cli/seeds.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, type Endpoint, formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
 import { createOutput } from '../topology/lines.ts';
@@ -32,7 +35,7 @@ export class Create extends TribCommand {
   ];
   static override flags = {
     replicas: wholeNumber({
-      summary: 'Number of replicas for each master; 0 by default.',
+      summary: 'Number of replicas for each master; 0 by default, but a terminal asks.',
       helpValue: 'N',
       min: 0,
       max: 1000,
@@ -54,9 +57,13 @@ export class Create extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Create);
-    const layout = isTopologyFile(words) ? await layoutFor(words[0] ?? '', flags) : undefined;
-    const given = layout === undefined ? parseEndpoints(words) : [];
-    const session = await this.session(flags, given);
+    const { cluster: named, rest } = await takeProfile(words);
+    const [file = ''] = rest;
+    const layout = isTopologyFile(rest) ? await layoutFor(file, flags) : undefined;
+    const cluster = layout === undefined ? await parseCluster(words) : named;
+    const given = cluster.seeds;
+    const session = await this.session(flags, cluster);
+    if (layout !== undefined) await refuseOtherCluster(layout.nodes, file, session);
     const question = 'Can I set the above configuration?';
     const runner = new Runner(session, {
       output: layout === undefined ? output : createOutput,
@@ -81,7 +88,9 @@ export class Create extends TribCommand {
     refuseTwice(nodes);
     if (session.dialect !== undefined)
       options.allowFewMasters ||= await acceptsFewMasters(nodes.length, flags, asker);
-    await runner.run(create({ ...options, nodes, replicas: flags.replicas ?? 0 }));
+    const asks = asker.onTerminal && session.dialect === undefined && !flags.yes && !approvesAll(process.env);
+    const replicas = flags.replicas ?? (asks ? await askForReplicas(nodes.length, asker) : 0);
+    await runner.run(create({ ...options, nodes, replicas }));
   }
 }
 
@@ -107,6 +116,18 @@ async function acceptsFewMasters(nodeCount: number, flags: Flags, asker: Asker):
     if (error instanceof TribError) return false;
     throw error;
   }
+}
+
+/** Asks only if the nodes are enough for replicas. */
+async function askForReplicas(nodeCount: number, asker: Asker): Promise<number> {
+  const choices = Array.from({ length: Math.floor(nodeCount / fewestMasters) }, (_, replicas) => {
+    const masters = counted(masterCount(nodeCount, replicas), 'master');
+    return {
+      name: replicas === 0 ? `none: ${masters}, no failover` : `${replicas}: ${masters}`,
+      value: String(replicas),
+    };
+  });
+  return choices.length < 2 ? 0 : Number(await asker.one('How many replicas for each master?', choices));
 }
 
 async function askForNodes(asker: Asker): Promise<Endpoint[]> {

@@ -6,6 +6,7 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
@@ -82,7 +83,7 @@ async function untilWritable(made: Topology, context: Context): Promise<void> {
     onWait: (reasons) => stillWaiting(context, reasons[0] as string, reasons.length),
     giveUp: ([example]) =>
       new TribError('timeout', `The cluster was created, but ${example}.`, {
-        hint: `See: trib check ${seedsOf(made)}`,
+        hint: `See: ${advice`trib check ${seedsOf(made)}`}`,
       }),
   });
 }

@@ -1,4 +1,5 @@
 /** Judges whether nodes that are in use form the cluster that `trib create --if-not-exists` asks for. Pure. */
+
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { isFailing } from '../../cluster/merge.ts';
@@ -16,6 +17,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseAnyUsed } from '../../plan/empty-node.ts';
@@ -48,8 +50,8 @@ export function refuseBroken(given: readonly ClusterNode[], cluster: Topology): 
 function adviceFor(node: ClusterNode, seed: string): string {
   const name = nameOfNode(node);
   if (isAlone(node) && node.slotCount === 0 && node.view?.keyCount === 0)
-    return `${name} is empty. Leave it out, or add it once all slots are served: trib add-node ${name} ${seed} --replica --if-not-exists`;
-  return `${name} has keys or belongs to another cluster, and trib does not merge clusters. See: trib check ${name}`;
+    return `${name} is empty. Leave it out, or add it once all slots are served: ${advice`trib add-node ${name} ${seed} --replica --if-not-exists`}`;
+  return `${name} has keys or belongs to another cluster, and trib does not merge clusters. See: ${advice`trib check ${name}`}`;
 }
 
 /** Why the cluster cannot be used yet, a sentence each without a full stop. Slots may be moving. */
@@ -98,7 +100,7 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): strin
   const seed = formatAddress(cluster.seed);
   if (replicas > 0 && cluster.nodes.every(({ role }) => role === 'master'))
     throw new TribError('unsafe', `The cluster of ${seed} exists, but it has no replicas.`, {
-      hint: `Nothing was changed. Ask for 0 replicas, or add some: trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`,
+      hint: `Nothing was changed. Ask for 0 replicas, or add some: ${advice`trib add-node NEW_HOST:PORT ${seed} --replica --if-not-exists`}`,
     });
   const short = slotHolders(cluster).filter(({ id }) => replicasOf(cluster, id).length < replicas);
   const silent = cluster.nodes.filter(({ view }) => view === undefined);
@@ -108,6 +110,6 @@ export function remarksOn(cluster: Topology, { replicas }: CreateRequest): strin
       : [`Masters with fewer than ${counted(replicas, 'replica')}: ${namesOf(short)}.`]),
     ...(silent.length === 0
       ? []
-      : [`Members that do not answer: ${namesOf(silent)}. See: trib check ${seed}`]),
+      : [`Members that do not answer: ${namesOf(silent)}. See: ${advice`trib check ${seed}`}`]),
   ];
 }

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import type { ClientPool } from '../../client/pool.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { hasAddress, type NodeView, nodeById, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { parseAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
@@ -32,7 +33,7 @@ export async function findForgotten(
   throw new TribError('unsafe', `"${word}" matches no node, but may be a member that does not answer.`, {
     hint: [
       'Nothing was changed. If it is, name it by its ID:',
-      ...candidates.map(({ id }) => `trib del-node ${seed} ${id} --if-exists`),
+      ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
     ].join('\n  '),
   });
 }

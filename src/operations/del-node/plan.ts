@@ -19,6 +19,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
@@ -142,7 +143,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `Slots are still moving between ${name} and another node, and either may have keys of them.`,
       {
-        hint: `Finish the move first: trib resume, or trib fix ${seedsOf(topology)}`,
+        hint: `Finish the move first: ${advice`trib resume ${seedsOf(topology)}`}, or ${advice`trib fix ${seedsOf(topology)}`}`,
       },
     );
   }
@@ -151,7 +152,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   );
   if (outdated !== undefined)
     throw new TribError('unsafe', `${nameOfNode(outdated)} still lists slots for ${name}.`, {
-      hint: `Wait until the nodes agree, then try again: trib wait ${seedsOf(topology)} --for converged`,
+      hint: `Wait until the nodes agree, then try again: ${advice`trib wait ${seedsOf(topology)} --for converged`}`,
     });
   const keys = leaving.role === 'master' ? (leaving.view?.keyCount ?? 0) : 0;
   if (keys > 0)
@@ -159,7 +160,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
       'unsafe',
       `[ERR] Node ${name} is a master without slots that contains ${keys} keys.`,
       {
-        hint: `They may be the only copy. Move them to the owners of their slots: trib fix ${seedsOf(topology)} --search-multiple-owners`,
+        hint: `They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
       },
     );
 }

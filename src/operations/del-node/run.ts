@@ -28,7 +28,7 @@ import { type DelNodeRequest, planDelNode } from './plan.ts';
 export interface DelNodeOptions extends OperationOptions {
   /** Nodes of the cluster, tried in order; may include the leaving node. */
   readonly seeds: readonly Address[];
-  readonly request: (topology: Topology) => DelNodeRequest;
+  readonly request: (topology: Topology) => DelNodeRequest | Promise<DelNodeRequest>;
   /** Succeed if the node has left already, and finish removing it if needed. */
   readonly ifExists?: boolean | undefined;
 }
@@ -39,7 +39,7 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
     if (options.ifExists !== true) {
       const topology = await surveySettled(context, options.seeds);
       yield { type: 'surveyed', topology };
-      yield* remove(topology, options.request(topology), context);
+      yield* remove(topology, await options.request(topology), context);
       return;
     }
     const holders = slotHolders(await survey(context.pool, options.seeds));
@@ -48,7 +48,7 @@ export function delNode(options: DelNodeOptions): AsyncGenerator<TribEvent, void
     yield* inTurn('del-node', holders, context, async function* () {
       const topology = await surveySettled(context, seeds);
       yield { type: 'surveyed', topology };
-      const state = yield* removeIfPresent(topology, options.request(topology), context);
+      const state = yield* removeIfPresent(topology, await options.request(topology), context);
       if (state !== undefined) yield* unchanged('del-node', state, context.elapsedMs());
     });
   });

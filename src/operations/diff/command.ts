@@ -1,7 +1,9 @@
 /** `trib diff`: compares a topology file with the live cluster. */
 
 import { TribCommand } from '../../cli/base-command.ts';
+import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
+import { takeProfile } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
 import { diffOutput } from '../topology/lines.ts';
 import { layoutIn } from '../topology/read-file.ts';
@@ -12,7 +14,7 @@ export class Diff extends TribCommand {
   static override summary = 'Compare a topology file with the cluster.';
   static override description =
     'Queries the nodes in the file and all nodes that they know. Exits 1 if there are differences. "trib apply FILE" changes the cluster to match the file. "-" reads the file from standard input.';
-  static override usage = 'diff FILE';
+  static override usage = 'diff FILE [@NAME]';
   static override examples = [
     '<%= config.bin %> diff cluster.yaml',
     '<%= config.bin %> diff cluster.yaml --json',
@@ -20,10 +22,13 @@ export class Diff extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Diff);
-    const [file, ...others] = words;
+    const { cluster, rest } = await takeProfile(words);
+    const [file, ...others] = rest;
     if (file === undefined || others.length > 0) throw new TribError('usage', 'Expected one topology FILE.');
     const layout = await layoutIn(file);
-    const runner = new Runner(await this.session(flags), { output: diffOutput });
+    const session = await this.session(flags, cluster);
+    await refuseOtherCluster(layout.nodes, file, session);
+    const runner = new Runner(session, { output: diffOutput });
     await runner.run(diff({ ...runner.options, layout }));
   }
 }

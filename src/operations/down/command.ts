@@ -18,7 +18,7 @@ export class Down extends BareCommand {
     '<%= config.bin %> <%= command.id %> --dir ./cluster',
   ];
   static override flags = {
-    dir: string({ summary: 'Folder that was given to "trib up".', helpValue: 'DIR' }),
+    dir: string({ summary: 'Folder that was given to "trib up"; by default TRIB_DIR.', helpValue: 'DIR' }),
     purge: boolean({ summary: 'Also delete the data of a cluster that was started with --keep.' }),
     'if-exists': boolean({ summary: 'Succeed if the folder has no cluster.' }),
     ...outputFlags,

@@ -1,10 +1,11 @@
 /** `trib drain`: moves all slots of a master to the others. */
 
 import { TribCommand } from '../../cli/base-command.ts';
+import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { output } from './lines.ts';
 import { drain } from './run.ts';
@@ -23,9 +24,14 @@ export class Drain extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Drain);
-    const { seeds, rest } = takeSeeds(words);
-    const node = onlyWord(rest, 'Missing NODE, the master to drain.', Drain.usage);
-    const runner = new Runner(await this.session(flags, seeds), {
+    const { cluster, rest } = await takeCluster(words, 1);
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
+    const node =
+      rest.length === 0 && session.canAsk
+        ? undefined
+        : onlyWord(rest, 'Missing NODE, the master to drain.', Drain.usage);
+    const runner = new Runner(session, {
       output,
       flags,
       question: 'Do you want to move these slots?',
@@ -34,7 +40,13 @@ export class Drain extends TribCommand {
       drain({
         ...runner.options,
         seeds,
-        request: () => ({ nodeId: node, options: moveOptionsOf(flags) }),
+        request: async (topology) => {
+          const masters = nodeChoices(topology, ({ slotCount }) => slotCount > 0);
+          const nodeId =
+            node ??
+            (await chooseNode(session, 'Which master gives up its slots?', masters, 'No master has slots.'));
+          return { nodeId, options: moveOptionsOf(flags) };
+        },
       }),
     );
   }

@@ -12,7 +12,7 @@ import { surveyNow } from '../../survey/survey.ts';
 import { type DrainRequest, planDrain } from './plan.ts';
 
 export interface DrainOptions extends SeededOptions {
-  readonly request: (topology: Topology) => DrainRequest;
+  readonly request: (topology: Topology) => DrainRequest | Promise<DrainRequest>;
 }
 
 /** Ends with a "finished" event. Throws a TribError: "usage" or "unsafe" before any change, and others. */
@@ -20,7 +20,7 @@ export function drain(options: DrainOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const topology = await surveySettled(context, options.seeds, { parts: { settings: true } });
     yield { type: 'surveyed', topology };
-    const asked = options.request(topology);
+    const asked = await options.request(topology);
     const request = { ...asked, nodeId: (await masterNamed(context.pool, topology, asked.nodeId)).id };
     const plan = planDrain(topology, request, await measureRoom(context.pool, topology, request.nodeId));
     const finished = yield* runPlan(plan, topology, context);

@@ -1,7 +1,7 @@
 /** `trib export`: prints a cluster as a topology file. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { asJson, asYaml } from './lines.ts';
@@ -20,8 +20,9 @@ export class Export extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Export);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     for await (const event of exportLayout({ seeds, ...session.connection })) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       else if (event.type === 'exported')

@@ -2,9 +2,10 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
+import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
 import { consentGiven, dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { onlyWord, refuseMore } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { output, placementOutput } from './lines.ts';
@@ -56,14 +57,19 @@ export class Failover extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Failover);
-    const { seeds, rest } = takeSeeds(words);
+    const { cluster, rest } = await takeCluster(
+      words,
+      flags.spread || flags['away-from'] !== undefined ? 0 : 1,
+    );
+    const { seeds } = cluster;
     const [replica, ...others] = rest;
     refuseMore(others, usage);
     const awayFrom = flags['away-from'];
     const isPlacement = flags.spread || awayFrom !== undefined;
     if (isPlacement && replica !== undefined)
       throw new TribError('usage', '--away-from and --spread choose the replicas. Leave out REPLICA.');
-    const runner = new Runner(await this.session(flags, seeds), {
+    const session = await this.session(flags, cluster);
+    const runner = new Runner(session, {
       output: isPlacement ? placementOutput(awayFrom) : output,
       flags,
     });
@@ -81,14 +87,23 @@ export class Failover extends TribCommand {
             throw new TribError('usage', 'A failover by Sentinels has no plan to save. Leave out --plan.');
           return { replica, master: flags.master, force: flags.force || flags.takeover };
         },
-        request: () => {
+        request: async (topology) => {
           if (isPlacement) return awayFrom === undefined ? { spread: true } : { awayFrom };
-          const word = onlyWord(rest, 'Missing REPLICA, the replica to promote.', usage);
           if (flags.master !== undefined)
             throw new TribError(
               'usage',
               '--master is only for Sentinels; REPLICA says which master this is.',
             );
+          const replicas = nodeChoices(topology, ({ role }) => role === 'replica');
+          const word =
+            rest.length === 0 && session.canAsk
+              ? await chooseNode(
+                  session,
+                  'Which replica do you want to promote?',
+                  replicas,
+                  'The cluster has no replicas.',
+                )
+              : onlyWord(rest, 'Missing REPLICA, the replica to promote.', usage);
           return {
             replicaId: word,
             way: flags.takeover ? 'takeover' : flags.force ? 'force' : 'manual',

@@ -1,4 +1,5 @@
 /** Plans the failovers that free a host or zone of its masters, or spread the masters again. Pure. */
+
 import { seedsOf } from '../../cluster/remedy.ts';
 import {
   type Choice,
@@ -9,6 +10,7 @@ import {
   spreadingPromotions,
 } from '../../cluster/spread.ts';
 import { type ClusterNode, inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
@@ -42,7 +44,7 @@ export function planAwayFrom(topology: Topology, place: string, there: readonly 
     'unsafe',
     stuck.map((name) => `${name} has no replica outside ${place} that is in sync.`).join('\n'),
     {
-      hint: `Nothing was changed. See \`trib check ${seeds}\`, or add one: \`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0]}\`.`,
+      hint: `Nothing was changed. See ${advice`trib check ${seeds}`}, or add one: ${advice`trib add-node NEW_HOST:PORT ${seeds} --replica --master-id ${stuck[0] ?? 'NODE'}`}.`,
     },
   );
 }

@@ -14,7 +14,9 @@ import { type FailoverRequest, planFailover, wasElectedMeanwhile } from './plan.
 import type { PlacementRequest } from './plan-places.ts';
 
 export interface FailoverOptions extends SeededOptions {
-  readonly request: (topology: Topology) => FailoverRequest | PlacementRequest;
+  readonly request: (
+    topology: Topology,
+  ) => FailoverRequest | PlacementRequest | Promise<FailoverRequest | PlacementRequest>;
   /** What to do if the seed is a Sentinel. By default the Sentinels choose a replica of their only master. */
   readonly ofGroup?: () => GroupFailover;
 }
@@ -32,7 +34,7 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
       return;
     }
     yield { type: 'surveyed', topology };
-    const asked = options.request(topology);
+    const asked = await options.request(topology);
     if (!('replicaId' in asked)) {
       yield yield* runPlan(yield* planPlacement(topology, asked, context.pool), topology, context);
       return;

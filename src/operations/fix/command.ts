@@ -5,7 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { output } from './lines.ts';
 import { fix } from './run.ts';
 
@@ -48,8 +48,9 @@ export class Fix extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Fix);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
+    const cluster = await clusterOf(words);
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output, flags, question: 'Do you want to apply these repairs?' });
     await runner.run(
       fix({

@@ -18,12 +18,13 @@ export const output: Output = {
   pipe: {
     stepStarted,
     on: { fixing: fixingLines, 'keys-differ': differLines, 'slots-examined': slotReportLines },
-    finished: ({ outcome }, { findings }, session) =>
-      outcome === 'done' ? remedyLines(findings, session) : [],
+    finished: ({ outcome }, { findings }) => (outcome === 'done' ? remedyLines(findings) : []),
   },
   terminal: {
     preview: () => ({ heading: 'Repair the cluster', steps: 'always' }),
-    ending(event) {
+    ending(event, steps) {
+      if (steps.length === 0)
+        return `${event.ok ? 'There was nothing to repair' : 'Nothing could be repaired'}; checked in`;
       const repaired = event.ok ? 'Repaired the cluster' : 'Repaired what was possible';
       return `${repaired}${event.slots > 0 ? `, moving ${movedText(event)}` : ''} in`;
     },
@@ -55,7 +56,7 @@ function differLines({ slot, database, keys, nodes }: EventOf<'keys-differ'>): s
   const [served, other] = nodes.map(formatAddress);
   const place = database === 0 ? '' : ` of database ${database}`;
   return [
-    `[ERR] Slot ${slot} was not repaired: ${keys.length} key(s)${place} have different values on ${served} and ${other}.`,
+    `[ERR] Slot ${slot} was not repaired: ${counted(keys.length, 'key')}${place} ${keys.length === 1 ? 'has' : 'have'} different values on ${served} and ${other}.`,
     ...keyLines(keys),
   ];
 }

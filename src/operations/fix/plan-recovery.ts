@@ -1,4 +1,5 @@
 /** Plans the first part of a repair, which gives each shard a master with its data and reconnects the nodes. Pure. */
+
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeState, isUp, peerConnectedTo, stateOf } from '../../cluster/node-state.ts';
@@ -6,6 +7,7 @@ import { type Outage, type Recovery, replacesUnreachable } from '../../cluster/r
 import { seedsOf } from '../../cluster/remedy.ts';
 import { isCutOff, mayHaveMoved } from '../../cluster/separation.ts';
 import { type ClusterNode, nameOfNode, namesOf, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type NodeRef, refTo, type Step } from '../../plan/plan.ts';
 import { replicateStep } from '../../plan/steps/replicate.ts';
@@ -16,7 +18,7 @@ export function refuseRecovery(topology: Topology, recovery: Recovery, withUnrea
   if (reason === undefined) return;
   const hint =
     mayHaveMoved(topology) && !withUnreachable
-      ? `If the nodes have new addresses, list them all: trib fix HOST:PORT HOST:PORT HOST:PORT...\nOtherwise see: trib check ${seedsOf(topology)}`
+      ? `If the nodes have new addresses, list them all: ${advice`trib fix HOST:PORT HOST:PORT HOST:PORT...`}\nOtherwise see: ${advice`trib check ${seedsOf(topology)}`}`
       : explain(findProblems(topology));
   throw new TribError('unsafe', reason, { hint });
 }

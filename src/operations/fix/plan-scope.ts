@@ -1,8 +1,10 @@
 /** Keeps the later rounds of a repair within what the operator approved with its first plan. Pure. */
+
 import { planRecovery } from '../../cluster/recovery.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { describeStep, type Plan, type Step } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -31,7 +33,7 @@ export function refuseEscalation(plan: Plan, approved: Topology, now: Topology):
     'unsafe',
     `The cluster changed during the repair. The next step was not approved: ${describeStep(step)}.`,
     {
-      hint: `See what has happened: trib check ${seedsOf(now)}`,
+      hint: `See what has happened: ${advice`trib check ${seedsOf(now)}`}`,
     },
   );
 }

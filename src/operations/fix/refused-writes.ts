@@ -7,6 +7,7 @@ import { writeRefusalsOf, writeSettings } from '../../cluster/refused-writes.ts'
 import { seedsOf } from '../../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
@@ -16,7 +17,8 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
     const client = pool.at(master);
     const [info, settings] = await Promise.all([client.call(['INFO']), askSettings(client, writeSettings)]);
     return writeRefusalsOf(parseInfo(String(info)), settings ?? new Map(), master.address, seeds).map(
-      ({ reason }) => warning(`${nameOfNode(master)} refuses writes: ${reason}. See trib check ${seeds}`),
+      ({ reason }) =>
+        warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
     );
   };
   const notes = slotHolders(topology)

@@ -21,6 +21,7 @@ import {
   noMoves,
 } from '../../context/jobs/moves-by-others.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { withContext } from '../../engine/with-context.ts';
@@ -277,6 +278,6 @@ function strayNote(slots: readonly number[]): TribEvent {
 }
 
 function leftNote(slots: SlotSet): TribEvent {
-  const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run trib fix --replace to keep the values of the node that serves the slot.`;
+  const message = `Slots ${formatRanges(slots.ranges(), ',')} were not repaired, to avoid overwriting keys. Delete the wrong copies, or run ${advice`trib fix --replace`} to keep the values of the node that serves the slot.`;
   return warning(message);
 }

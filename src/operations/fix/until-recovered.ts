@@ -6,6 +6,7 @@ import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
 import { nameOfNode, type Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 
@@ -18,7 +19,7 @@ export async function untilRecovered(resurvey: () => Promise<Topology>, context:
   });
   if (reason === undefined || context.signal.aborted) return;
   throw new TribError('timeout', `The cluster has not recovered: ${reason}.`, {
-    hint: 'To see why, use trib check.',
+    hint: `To see why, use ${advice`trib check`}.`,
   });
 }
 

@@ -5,10 +5,12 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf, isProfileName, parseCluster } from '../../cli/seeds.ts';
 import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import { marked } from '../../cli/views/marks.ts';
+import { warnOfStray } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
@@ -47,14 +49,24 @@ export class Import extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Import);
-    const seeds = seedsOf(words);
+    const { flags, words, afterFrom } = await this.read(Import);
+    const cluster = await clusterOf(words);
+    const { seeds } = cluster;
     if (flags.from === undefined) {
       throw new TribError('usage', 'Missing --from HOST:PORT, the server to import from.');
     }
-    const source = parseEndpoint(flags.from);
+    const from = isProfileName(flags.from)
+      ? await parseCluster([flags.from])
+      : { seeds: [parseEndpoint(flags.from)] };
+    const [source = parseEndpoint(flags.from)] = from.seeds;
     const fromDb = fromDbOf(flags);
-    const session = await this.session(flags, seeds, [source]);
+    const session = await this.session(flags, cluster, { source: from, sharesTls: true });
+    if (words.length > 1) warnOfStray(afterFrom, session);
+    const { profile } = session.sides.cluster;
+    if (profile !== undefined && session.connection.credentials !== undefined) {
+      const text = `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`;
+      session.writeError(`${marked('warning', text, session)}\n`);
+    }
     writeHeadline(
       session,
       `Importing data from ${formatAddress(source)} to cluster ${formatAddress(seeds[0] ?? source)}`,

@@ -1,7 +1,7 @@
 /** `trib info`: counts the keys, slots and replicas of each master. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { showReport } from '../check/report.ts';
 import { report } from './lines.ts';
 
@@ -13,7 +13,8 @@ export class Info extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Info);
-    const seeds = seedsOf(words);
-    await showReport(report, seeds, await this.session(flags, seeds));
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
+    await showReport(report, seeds, await this.session(flags, cluster));
   }
 }

@@ -2,12 +2,11 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { wholeNumber } from '../../cli/flags.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { impliedCluster, takeCluster } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { exitCodes } from '../../core/errors.ts';
-import { escapeControls } from '../../core/escape.ts';
 import type { KeyLocation } from '../../survey/key-location.ts';
 import { locationsText } from './lines.ts';
 import { locate } from './run.ts';
@@ -33,9 +32,16 @@ export class Locate extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Locate);
-    const { seeds, rest: keys } = takeSeeds(words);
+    // A key such as user:42 looks like an address.
+    const isOnlyKey = words.length === 1 && !/^(?:@|localhost:|\[|[\d.]+:\d+$)|:\/\//.test(words[0] ?? '');
+    const implied = isOnlyKey ? await impliedCluster({ onlyReads: true }) : undefined;
+    const { cluster, rest: keys } =
+      implied === undefined
+        ? await takeCluster(words, 1, { onlyReads: true })
+        : { cluster: implied, rest: words };
+    const { seeds } = cluster;
     if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage);
-    const session = await this.session(flags, seeds);
+    const session = await this.session(flags, cluster);
     const locations: KeyLocation[] = [];
     for await (const event of locate({ seeds, keys, database: flags.database, ...session.connection })) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
@@ -46,6 +52,6 @@ export class Locate extends TribCommand {
     if (session.mode === 'json') writeJson(session, { ok: errors.size === 0, keys: locations });
     if (session.mode !== 'human') return;
     session.write(await locationsText(locations, session));
-    for (const error of errors) session.writeError(`[ERR] ${escapeControls(error)}\n`);
+    for (const error of errors) session.writeError(`[ERR] ${error}\n`);
   }
 }

@@ -3,11 +3,12 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { type FlagsOf, milliseconds, percent, wholeNumber } from '../../cli/flags.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { describeJob } from '../../context/jobs/job-text.ts';
 import { longestPauseMs, maxKeysPerSecond, type PaceChange } from '../../context/jobs/messages.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { changePace, type PacedJob } from './run.ts';
@@ -47,14 +48,14 @@ export class Pace extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Pace);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
     const change = changeOf(flags);
+    const cluster = await clusterOf(words, { onlyReads: change === undefined });
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     const jobs = await changePace({ seeds, change, ...session.connection });
     if (jobs.length === 0 && change !== undefined) {
-      const [seed] = seeds;
       throw new TribError('failed', 'No trib is changing this cluster, so there is no pace to set.', {
-        hint: `Set the pace when you start a job: trib reshard ${seed === undefined ? 'HOST:PORT' : formatAddress(seed)} --rate N --max-pause MS. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
+        hint: `Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,
       });
     }
     if (session.mode === 'json') writeJson(session, { ok: true, jobs });

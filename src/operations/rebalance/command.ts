@@ -5,7 +5,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { decimalNumber, type FlagsOf, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { nodesMatching } from '../../cluster/find-node.ts';
 import { mastersOf, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -72,12 +72,17 @@ export class Rebalance extends TribCommand {
     if (!given.has('threshold') && isLoadUnit(flags.by)) flags.threshold = loadThresholdPercent;
     // As in redis-cli, more weights may follow the first. No address contains "=".
     const weights = [...(flags.weight ?? []), ...words.filter(isWeight)];
-    const seeds = seedsOf(words.filter((word) => !isWeight(word)));
+    const nodes = weights.map((word) => word.split('=')[0]);
+    const cluster = await clusterOf(
+      words.filter((word) => !isWeight(word)),
+      { nodes },
+    );
+    const { seeds } = cluster;
     if (flags.measure !== undefined && !isLoadUnit(flags.by)) {
       throw new TribError('usage', '--measure only works with --by cpu or --by network.');
     }
     const measureMs = flags.measure === undefined ? undefined : flags.measure * 1000;
-    const session = await this.session(flags, seeds);
+    const session = await this.session(flags, cluster);
     const runner = new Runner(session, {
       output,
       flags,

@@ -1,13 +1,15 @@
 /** `trib reshard`: moves slots of one or more masters to another. */
 
-import { string } from '@oclif/core/flags';
-import { Asker, type Choice } from '../../cli/ask.ts';
+import { custom, string } from '@oclif/core/flags';
+import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
-import { type FlagsOf, guardFlags, planFlags, wholeNumber } from '../../cli/flags.ts';
+import { nodeChoices } from '../../cli/choose-node.ts';
+import { type FlagsOf, guardFlags, parseWholeNumber, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { NothingToDo, Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
-import { type ClusterNode, inOrder, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { clusterOf } from '../../cli/seeds.ts';
+import { explainStray, warnOfStray } from '../../cli/words.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMoves } from '../../plan/obstacles.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
@@ -18,16 +20,26 @@ import { type MasterIdOf, reshard } from './run.ts';
 
 type Flags = FlagsOf<typeof Reshard.flags>;
 
+const slotCount = custom<number>({
+  parse: async (input) => {
+    if (!/^\d+[-,][\d,-]+$/.test(input))
+      return parseWholeNumber(input, { name: 'slots', min: 1, max: SLOT_COUNT });
+    throw new TribError('usage', `--slots takes a number of slots, not "${input}".`, {
+      hint: `To move exactly these slots, use --range ${input} in place of --slots and --from.`,
+    });
+  },
+});
+
 export class Reshard extends TribCommand {
   static override group = { name: 'slots', position: 1 } as const;
   static override summary = 'Move slots and their keys to another master while clients use them.';
   static override description =
-    'Each source gives slots in proportion to how many it has, lowest slots first. With --range instead of --from and --slots, exactly those slots move, except those that the target has already. A node is given as its ID, an ID prefix or host:port.\n\nOn a terminal the command asks for missing values; from a pipe it reads them line by line. Ctrl-C finishes the slots in progress and prints the command to continue. If a crash left a slot open, run the same command again: it finishes that slot first.';
-  static override usage = 'reshard HOST:PORT --from NODE[,NODE]|all --to NODE --slots N';
+    'Each source gives slots in proportion to how many it has, lowest slots first. With --range instead of --from and --slots, exactly those slots move, except those that the target has already. A node is given as its ID, an ID prefix, host:port or its port.\n\nOn a terminal the command asks for missing values; from a pipe it reads them line by line. Ctrl-C finishes the slots in progress and prints the command to continue. If a crash left a slot open, run the same command again: it finishes that slot first.';
+  static override usage = 'reshard [HOST:PORT] --from NODE[,NODE]|all --to NODE --slots N';
   static override examples = [
+    '<%= config.bin %> reshard --from 7000 --to 7001 --slots 100',
     '<%= config.bin %> reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096',
-    '<%= config.bin %> reshard 127.0.0.1:7000 --from 5b2c,10a4 --to 8f30 --slots 100 --yes',
-    '<%= config.bin %> reshard 127.0.0.1:7000 --range 100-200,5000 --to 8f30',
+    '<%= config.bin %> reshard @prod --range 100-200,5000 --to 8f30',
   ];
   static override flags = {
     from: string({
@@ -38,7 +50,7 @@ export class Reshard extends TribCommand {
       delimiter: ',',
     }),
     to: string({ summary: 'Master that receives the slots.', helpValue: 'NODE' }),
-    slots: wholeNumber({ summary: 'Number of slots to move.', helpValue: 'N', min: 1, max: 16384 }),
+    slots: slotCount({ summary: 'Number of slots to move.', helpValue: 'N' }),
     range: string({
       summary: 'Move exactly these slots, such as 100-200,5000.',
       helpValue: 'SLOTS',
@@ -52,10 +64,15 @@ export class Reshard extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Reshard);
-    const seeds = seedsOf(words);
+    const { flags, words, afterFrom } = await this.read(Reshard);
+    const stray = flags.from?.includes('all') ? undefined : afterFrom;
+    const cluster = await clusterOf(words, { nodes: [...(flags.from ?? []), flags.to] }).catch((error) =>
+      explainStray(error, stray),
+    );
+    const { seeds } = cluster;
     const ranges = flags.range?.flatMap(parseRanges);
-    const session = await this.session(flags, seeds);
+    const session = await this.session(flags, cluster);
+    warnOfStray(stray, session);
     const asker = new Asker(session);
     const runner = new Runner(session, {
       output,
@@ -139,9 +156,7 @@ async function askForTarget(topology: Topology, asker: Asker): Promise<string> {
   return asker.onTerminal
     ? await asker.one(
         'Which master receives the slots?',
-        inOrder(topology)
-          .filter(({ role }) => role === 'master')
-          .map(choice),
+        nodeChoices(topology, ({ role }) => role === 'master'),
       )
     : await asker.line(question, '--to');
 }
@@ -153,10 +168,11 @@ async function askForSources(
   idOf: MasterIdOf,
 ): Promise<string[] | 'all'> {
   if (asker.onTerminal) {
-    const others = inOrder(topology).filter(
+    const others = nodeChoices(
+      topology,
       ({ id, role, slotCount }) => role === 'master' && id !== targetId && slotCount > 0,
     );
-    return asker.some('Which masters do the slots come from?', others.map(choice));
+    return asker.some('Which masters do the slots come from?', others);
   }
   const words: string[] = [];
   const introduction = [
@@ -172,8 +188,4 @@ async function askForSources(
     if (word === 'all') return 'all';
     words.push(await idOf(word));
   }
-}
-
-function choice(node: ClusterNode): Choice {
-  return { name: `${nameOfNode(node)}  ${node.slotCount} slots  ${node.id}`, value: node.id };
 }

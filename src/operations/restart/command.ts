@@ -4,7 +4,7 @@ import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
 import { restartMeansOf } from './exec.ts';
 import { output } from './lines.ts';
@@ -34,13 +34,14 @@ export class Restart extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Restart);
-    const seeds = seedsOf(words);
+    const cluster = await clusterOf(words);
+    const { seeds } = cluster;
     if (flags.exec === undefined && !flags['dry-run'])
       throw new TribError('usage', 'Missing --exec COMMAND, the command that restarts a node.', {
-        hint: `For example: --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
+        hint: `For example:\n  --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
       });
     const means = restartMeansOf(flags);
-    const runner = new Runner(await this.session(flags, seeds), {
+    const runner = new Runner(await this.session(flags, cluster), {
       output,
       flags,
       question: 'Do you want to restart these nodes?',

@@ -13,6 +13,7 @@ import {
   whyUnsteady,
 } from '../../cluster/restart-risks.ts';
 import { type ClusterNode, inOrder, nameOfNode, replicasOf, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 
@@ -49,7 +50,7 @@ export function planRestart(topology: Topology, accepted: AcceptedRisks): PlainP
 function refuseUnsteady(topology: Topology): void {
   const reason = whyUnsteady(topology);
   if (reason === undefined) return;
-  const cure = blockingFindings(topology)[0]?.cure ?? `See \`trib check ${seedsOf(topology)}\`.`;
+  const cure = blockingFindings(topology)[0]?.cure ?? `See ${advice`trib check ${seedsOf(topology)}`}.`;
   throw new TribError('unsafe', '*** Please fix your cluster problems before restarting nodes', {
     hint: `${reason}.\n${cure}`,
   });

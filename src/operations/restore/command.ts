@@ -4,10 +4,9 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf, isProfileName, type NamedCluster } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Endpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
 import { restore } from './run.ts';
 
@@ -41,12 +40,13 @@ export class Restore extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Restore);
     const [dir, ...nodes] = words;
-    if (dir === undefined || dir === '' || nodes.length === 0) {
+    if (dir === undefined || dir === '' || isProfileName(dir)) {
       throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
     }
-    const seeds = clusterIn(nodes);
+    const cluster = await clusterIn(nodes);
+    const { seeds } = cluster;
     const selection = selectionOf(flags);
-    const session = await this.session(flags, seeds);
+    const session = await this.session(flags, cluster);
     const request = {
       dir,
       replace: flags.replace,
@@ -60,9 +60,9 @@ export class Restore extends TribCommand {
 }
 
 /** Other commands begin with the address, so the error for a wrong one shows the order. */
-function clusterIn(words: readonly string[]): readonly Endpoint[] {
+async function clusterIn(words: readonly string[]): Promise<NamedCluster> {
   try {
-    return seedsOf(words);
+    return await clusterOf(words);
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     throw new TribError(error.code, error.message, {

@@ -55,12 +55,14 @@ export async function ofCluster(
 /** Compares each plan with its own cluster, if that answers. */
 export async function besideTheirClusters(
   plans: readonly Unfinished[],
-  session: Session,
+  sessionFor: (plan: Plan) => Promise<Session>,
 ): Promise<Candidate[]> {
   return Promise.all(
     plans.map(async (entry) => {
       const nodes = nodesInPlan(entry.plan);
-      const topology = await topologyOf(addressesIn(entry.plan), session).catch(ifFailed(undefined));
+      const topology = await sessionFor(entry.plan)
+        .then((session) => topologyOf(session.cluster.profile?.addresses ?? addressesIn(entry.plan), session))
+        .catch(ifFailed(undefined));
       const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
       return beside(entry, isSame ? topology : undefined);
     }),

@@ -7,16 +7,17 @@ import { approvesAll } from '../../cli/environment.ts';
 import { type ChangeFlags, changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
 import { restartFlags } from '../../cli/restart-flags.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { roughly } from '../../context/jobs/job-text.ts';
+import { advice, commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { shellWord } from '../../core/shell-words.ts';
+import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { applyPlan } from '../apply/command.ts';
+import { applyPlan, clustersOfPlan } from '../apply/command.ts';
 import { besideTheirClusters, type Candidate, isDone, ofCluster } from './candidates.ts';
 
 /** Older plans need confirmation: the operator may have abandoned them. */
@@ -48,18 +49,24 @@ export class Resume extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Resume);
     const journal = new Journal();
-    const seeds = words.length === 0 ? [] : seedsOf(words);
-    const session = await this.session(flags, seeds, []);
+    const cluster = words.length === 0 ? ((await impliedCluster()) ?? noCluster) : await parseCluster(words);
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster, { source: noCluster, sharesTls: true });
+    // Each profile gets only its own credentials.
+    const sessionFor = async (plan: Plan): Promise<Session> =>
+      plan.sourceProfile === undefined && (plan.profile === undefined || seeds.length > 0)
+        ? session
+        : this.session(flags, ...(await clustersOfPlan(plan, { ...cluster, origin: undefined })));
     const all = journal.unfinished();
     for (const file of journal.unreadable())
       session.writeError(
-        `Skipping ${file}, which this trib cannot read as a plan. For the reason: trib apply ${shellWord(file)} --dry-run\n`,
+        `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${file} --dry-run`}\n`,
       );
     const found =
-      seeds.length === 0 ? await besideTheirClusters(all, session) : await ofCluster(all, seeds, session);
+      seeds.length === 0 ? await besideTheirClusters(all, sessionFor) : await ofCluster(all, seeds, session);
     if (flags.forget) {
       if (found.length === 0) throw nothingToResume([], seeds.length > 0);
-      if (seeds.length === 0 && found.length > 1) throw severalPlans(found, session);
+      if (seeds.length === 0 && found.length > 1) throw severalPlans(found);
       for (const { file } of found) journal.forget(file);
       const deleted = found.map(({ plan }) => plan.operation);
       if (session.mode === 'human')
@@ -74,7 +81,7 @@ export class Resume extends TribCommand {
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
     if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
-    await applyPlan(chosen, seeds, flags, session);
+    await applyPlan(chosen, flags, await sessionFor(chosen.plan));
   }
 }
 
@@ -91,7 +98,7 @@ async function choose(
   if (others.length === 0) return first;
   const asker = new Asker(session);
   if (isNamed && (flags.yes || approvesAll(process.env))) return first;
-  if (!asker.onTerminal || flags.yes) throw severalPlans(left, session);
+  if (!asker.onTerminal || flags.yes) throw severalPlans(left);
   const choices = left.map((candidate) => ({ name: describe(candidate), value: candidate.file }));
   const file = await asker.one('Which plan do you want to finish?', choices);
   return left.find((candidate) => candidate.file === file) ?? first;
@@ -99,17 +106,16 @@ async function choose(
 
 function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribError {
   const finished = done.map((candidate) => `Removed a plan that is already done: ${nameOf(candidate)}.`);
-  const advice = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: trib fix HOST:PORT`;
-  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, advice].join('\n') });
+  const what = `${isNamed ? 'No unfinished plan on this machine is for that cluster' : 'All plans saved on this machine are done'}. To finish slots that another tool or machine left half moved: ${advice`trib fix HOST:PORT`}`;
+  return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what].join('\n') });
 }
 
-function severalPlans(found: readonly Candidate[], { accessWords }: Session): TribError {
-  const access = accessWords.map((word) => ` ${shellWord(word)}`).join('');
+function severalPlans(found: readonly Candidate[]): TribError {
   const list = found.map(
-    (candidate) => `  trib apply ${shellWord(candidate.file)}${access}\n    # ${describe(candidate)}`,
+    (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describe(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
-    hint: `${list.join('\n')}\nTo delete the plans of a cluster: trib resume HOST:PORT --forget`,
+    hint: `${list.join('\n')}\nTo delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
   });
 }
 
@@ -126,9 +132,9 @@ function refuseSurprise(candidate: Candidate): void {
   throw new TribError('unsafe', `${capital(describe(candidate))}, and ${why}.`, {
     hint: [
       'Nothing was changed. To run it anyway:',
-      `  trib apply ${shellWord(file)} --yes`,
+      `  ${advice`trib apply ${file} --yes`}`,
       'To delete it:',
-      `  trib resume ${formatAddress(plan.seed)} --forget`,
+      `  ${advice`trib resume ${plan.profile === undefined ? formatAddress(plan.seed) : `@${plan.profile}`} --forget`}`,
     ].join('\n'),
   });
 }
@@ -139,7 +145,9 @@ function describe(candidate: Candidate): string {
   if (left === undefined) return `${nameOf(candidate)}: ${formatAddress(plan.seed)} does not answer`;
   const { slots, slotsOfPlan, steps } = left;
   const what =
-    slotsOfPlan > 0 && slots > 0 ? `${slots} of ${slotsOfPlan} slots left` : `${counted(steps, 'step')} left`;
+    slotsOfPlan > 0 && slots > 0
+      ? `${slots} of ${counted(slotsOfPlan, 'slot')} left`
+      : `${counted(steps, 'step')} left`;
   return `${nameOf(candidate)}: ${what}`;
 }
 

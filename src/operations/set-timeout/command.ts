@@ -3,7 +3,7 @@
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, consentGiven } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeSeeds } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { onlyWord } from '../../cli/words.ts';
 import { parseDuration } from '../../core/duration.ts';
 import { TribError } from '../../core/errors.ts';
@@ -27,9 +27,10 @@ export class SetTimeout extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(SetTimeout);
-    const { seeds, rest } = takeSeeds(words);
+    const { cluster, rest } = await takeCluster(words, 1);
+    const { seeds } = cluster;
     const timeoutMs = timeoutOf(onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage));
-    const runner = new Runner(await this.session(flags, seeds), { output, flags });
+    const runner = new Runner(await this.session(flags, cluster), { output, flags });
     await runner.run(setTimeoutOfNodes({ ...runner.options, seeds, timeoutMs }));
   }
 }

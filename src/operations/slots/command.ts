@@ -3,7 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { lines, showReport } from '../check/report.ts';
@@ -33,8 +33,9 @@ export class Slots extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Slots);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     if (!flags.heat) return showReport(report, seeds, session);
 
     const { measure = 5 } = flags;

@@ -1,8 +1,11 @@
 /** `trib status`: shows the state of a cluster that `trib up` started. */
+
 import { resolve } from 'node:path';
 import { string } from '@oclif/core/flags';
+import { withAccess } from '../../cli/advised-access.ts';
 import { BareCommand, outputFlags } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
+import { settingsOfLocal } from '../../cli/profiles/local.ts';
 import { writeJson } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { defaultDir } from '../../local/state.ts';
@@ -19,7 +22,7 @@ export class Status extends BareCommand {
     '<%= config.bin %> <%= command.id %> --dir ./cluster --json',
   ];
   static override flags = {
-    dir: string({ summary: 'Folder that was given to "trib up".', helpValue: 'DIR' }),
+    dir: string({ summary: 'Folder that was given to "trib up"; by default TRIB_DIR.', helpValue: 'DIR' }),
     ...outputFlags,
     ...passwordFlags,
   };
@@ -28,7 +31,13 @@ export class Status extends BareCommand {
     const { flags } = await this.read(Status);
     const session = await this.session(flags);
     const dir = flags.dir === undefined ? defaultDir() : resolve(flags.dir);
-    const found = await status(dir, session.connection.credentials);
+    const checked = await status(dir, session.connection.credentials);
+    const settings = { ...session.sides.cluster.settings, ...settingsOfLocal(dir, checked.cluster) };
+    const sides = { cluster: { ...session.sides.cluster, settings } };
+    const found = {
+      ...withAccess(checked, sides),
+      ...(checked.checkedGroup && { checkedGroup: withAccess(checked.checkedGroup, sides) }),
+    };
     if (session.mode === 'human') session.write(await statusText(dir, found, session));
     else writeJson(session, statusData(dir, found));
     process.exitCode = found.ok ? exitCodes.ok : exitCodes.failed;

@@ -2,17 +2,17 @@
 
 import { join, resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
+import { commandWithAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { changeFlags, guardFlags, milliseconds, wholeNumber } from '../../cli/flags.ts';
 import { Journal } from '../../cli/journal.ts';
-import { proxyWords } from '../../cli/proxy-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf, noCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
-import { type GivenSource, scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import { warnOfStray } from '../../cli/words.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
-import { shellWord } from '../../core/shell-words.ts';
-import { formatAddress } from '../../protocol/text/addresses.ts';
+import { commandLine } from '../../core/advice.ts';
 import { output } from './lines.ts';
 import { releaseSource, sync } from './run.ts';
 
@@ -75,10 +75,13 @@ export class Sync extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Sync);
-    const seeds = flags.release ? [] : seedsOf(words);
-    const given = await sourceOf(flags);
-    const session = await this.session(flags, seeds, given.source);
+    const { flags, words, afterFrom } = await this.read(Sync);
+    const cluster = flags.release ? noCluster : await clusterOf(words);
+    const { seeds } = cluster;
+    const source = await sourceOf(flags);
+    const given = { source: source.seeds, fromMaster: flags['from-master'] };
+    const session = await this.session(flags, cluster, { source });
+    if (words.length > 1) warnOfStray(afterFrom, session);
     const { dir } = new Journal();
     const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
     const stateDir = ownDir ?? (dir && join(dir, 'sync'));
@@ -97,7 +100,9 @@ export class Sync extends TribCommand {
       stateDir,
     } as const;
     const events = sync({ ...runner.options, ...request });
-    await runner.run(withAdvice(events, stateDir !== undefined, releaseCommand(given, session, ownDir)));
+    await runner.run(
+      withAdvice(events, stateDir !== undefined, releaseCommand(given.fromMaster, session, ownDir)),
+    );
   }
 }
 
@@ -117,18 +122,13 @@ async function* withAdvice(
 }
 
 function releaseCommand(
-  { source, fromMaster, tlsWords }: GivenSource,
-  { connection: { sourceCredentials, client } }: Session,
+  fromMaster: string | undefined,
+  { sides }: Session,
   stateDir: string | undefined,
 ): string {
-  const user = sourceCredentials?.username;
-  const words = [
-    ...['--from', source.map(formatAddress).join(',')],
+  const flags = [
     ...(fromMaster === undefined ? [] : ['--from-master', fromMaster]),
-    ...(user === undefined ? [] : ['--from-user', user]),
-    ...proxyWords('--from-proxy', client?.sourceProxy),
-    ...tlsWords,
     ...(stateDir === undefined ? [] : ['--state-dir', stateDir]),
   ];
-  return `trib sync ${words.map(shellWord).join(' ')} --release`;
+  return commandWithAccess(commandLine`trib sync --from HOST:PORT ${flags} --release`, sides);
 }

@@ -61,7 +61,7 @@ function resultLines({ written, deleted, cutover }: EventOf<'synced'>, session: 
         : `The cutover is complete: ${counts}. Writes waited ${stoppedMs} ms.`,
     ),
     'The source refuses writes. Point your applications at the target.',
-    `To let the source accept writes again${session.connection.sourceCredentials === undefined ? '' : `, set ${SOURCE_PASSWORD} and run`}:`,
+    `To let the source accept writes again${session.sides.source?.password === undefined ? '' : `, set ${SOURCE_PASSWORD} and run`}:`,
     `  ${release}`,
   ];
 }

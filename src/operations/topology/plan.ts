@@ -2,6 +2,7 @@
  * Plans how a cluster reaches a layout: new nodes join, replicas are promoted where masters change, slots move,
  * replicas get their masters, and unwanted nodes leave. Pure.
  */
+
 import { isAt, type Layout, type LayoutNode } from '../../cluster/layout.ts';
 import {
   answeringNodes,
@@ -10,6 +11,7 @@ import {
   nodeById,
   type Topology,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { balance } from '../../plan/balance.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
@@ -92,7 +94,7 @@ function refuseUnreachableNodes({ nodes }: Layout, roster: Roster): void {
   if (away.length === 0) return;
   const names = away.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError('connect', `These nodes of the topology file are unreachable: ${names}.`, {
-    hint: 'Start them, or remove them from the file. Before you start a master, see trib check: if it returns without its data, it empties its replicas.',
+    hint: `Start them, or remove them from the file. Before you start a master, see ${advice`trib check`}: if it returns without its data, it empties its replicas.`,
   });
 }
 

@@ -2,10 +2,12 @@
  * Surveys the nodes of a layout: finds which form a cluster, which are separate, and which do not answer. Changes
  * nothing.
  */
+
 import type { ClientPool } from '../../client/pool.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { isSettled } from '../../cluster/merge.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -92,7 +94,7 @@ function refuseSeveral(serving: readonly (readonly NodeView[])[]): void {
     'unsafe',
     `The nodes of the topology file belong to different clusters, such as ${a} and ${b}.`,
     {
-      hint: 'trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use trib resume.',
+      hint: `trib cannot merge clusters. Remove the nodes of one from the file. To finish an interrupted trib create, use ${advice`trib resume`}.`,
     },
   );
 }

@@ -49,13 +49,12 @@ export class Up extends BareCommand {
       default: 'bundled',
     }),
     dir: string({
-      summary: 'Folder for the files of the nodes; by default a temporary folder for each user.',
+      summary: 'Folder for the files of the nodes; by default TRIB_DIR, or a temporary folder for each user.',
       helpValue: 'DIR',
     }),
     keep: boolean({
       summary:
         'Keep the data in --dir as append only files. The next "trib up" with this --dir starts the same nodes again.',
-      dependsOn: ['dir'],
     }),
     'if-not-exists': boolean({
       summary: 'Succeed if the cluster runs already, and finish one that is half made.',
@@ -91,6 +90,8 @@ export class Up extends BareCommand {
         hint: 'Omit it to start nodes without a password.',
       });
     }
+    if (flags.keep && flags.dir === undefined && !process.env['TRIB_DIR'])
+      throw new TribError('usage', '--keep needs --dir.');
     // Hide the password from the process list.
     if (flags.pass !== undefined) process.title = 'trib up';
     // These files configure the nodes, not the connections of this process.

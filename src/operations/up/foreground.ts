@@ -7,6 +7,7 @@ import { type Session, writeJson } from '../../cli/session.ts';
 import type { Output } from '../../cli/views/output.ts';
 import { viewFor } from '../../cli/views/view.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { commandLine } from '../../core/advice.ts';
 import { systemClock } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -52,7 +53,9 @@ export async function startAndShow(session: Session, flags: UpSettings): Promise
     };
     const made = await withLock(dir, systemClock, startOrContinue, signal);
     const tookMs = systemClock.monotonicMs() - startMs;
-    const stop = made.detach ? `trib down${flags.dir === undefined ? '' : ` --dir ${dir}`}` : 'Ctrl-C';
+    const stop = made.detach
+      ? commandLine`trib down ${flags.dir === undefined && !process.env['TRIB_DIR'] ? [] : ['--dir', dir]}`
+      : 'Ctrl-C';
     const { cluster, topology, group } = made;
     const summary = { dir, cluster, topology, group, tookMs, down: stop };
     if (session.mode === 'human') session.write(await upText(summary, session));
@@ -81,7 +84,7 @@ async function start(
   request: UpRequest,
   signal: AbortSignal,
 ): Promise<Up & Pick<UpSummary, 'topology' | 'group'>> {
-  if (session.mode === 'human') {
+  if (session.mode === 'human' && !session.isQuiet) {
     const line = headline(request);
     session.write(`${session.paint('bold', session.isTerminal ? line : `>>> ${line}`)}\n`);
   }

@@ -5,8 +5,10 @@ import { checkLines } from '../../cli/views/check-lines.ts';
 import { topologyData } from '../../cli/views/data.ts';
 import { groupData } from '../../cli/views/group/data.ts';
 import { groupCheckLines, groupTable } from '../../cli/views/group/lines.ts';
+import { marked } from '../../cli/views/marks.ts';
 import { nodeTable } from '../../cli/views/node-table.ts';
 import { type Table, tableLines } from '../../cli/views/table.ts';
+import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import type { Down } from '../../local/down.ts';
 import { engineName, type LocalCluster, type LocalNode, sentinelsIn, serversIn } from '../../local/state.ts';
@@ -35,6 +37,11 @@ function addressesOf(nodes: readonly LocalNode[]): string[] {
 }
 
 export async function upText(summary: UpSummary, session: Session): Promise<string> {
+  if (session.isQuiet) {
+    const { dir, cluster } = summary;
+    const ready = `${counted(cluster.nodes.length, 'node')} are ready in ${dir}: ${addressesOf(cluster.nodes).join(',')}`;
+    return `${marked('done', ready, session)}\n`;
+  }
   const lines = session.isTerminal
     ? (await import('./terminal.ts')).upLines(summary, session)
     : upLines(summary);
@@ -51,7 +58,7 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
       ...withPids(groupTable(group), cluster),
       ready(`${serversIn(cluster.nodes).length} servers and ${counted(sentinels.length, 'Sentinel')}`),
       `To connect: ask the Sentinels for ${cluster.masterName}: ${addressesOf(sentinels).join(', ')}`,
-      `To check:   trib check 127.0.0.1:${sentinels[0]?.port}${access}`,
+      `To check:   ${commandLine`trib check 127.0.0.1:${sentinels[0]?.port ?? ''} ${access}`}`,
       `To stop:    ${down}`,
     ];
   }
@@ -61,8 +68,8 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
   return [
     ...withPids(nodeTable(topology), cluster),
     ready(`${masters} masters${replicas > 0 ? ` and ${replicas} replicas` : ''}`),
-    `To connect: redis-cli -c -p ${port}${access}`,
-    ...(access === '' ? [] : [`To check:   trib check 127.0.0.1:${port}${access}`]),
+    `To connect: ${commandLine`redis-cli -c -p ${port} ${access}`}`,
+    ...(access.length === 0 ? [] : [`To check:   ${commandLine`trib check 127.0.0.1:${port} ${access}`}`]),
     `To stop:    ${down}`,
   ];
 }
@@ -72,9 +79,9 @@ export function downText(dir: string, down: Down | undefined): string {
   const { nodes, stopped, kept } = down;
   const before = nodes === stopped ? '' : ` (${nodes - stopped} of ${nodes} had already exited)`;
   const left = kept
-    ? `the data is kept. To restart them: trib up --dir ${dir}`
+    ? `the data is kept. To restart them: ${commandLine`trib up --dir ${dir}`}`
     : `the cluster in ${dir} was deleted.`;
-  return `Stopped ${stopped} nodes${before}; ${left}\n`;
+  return `Stopped ${counted(stopped, 'node')}${before}; ${left}\n`;
 }
 
 /** The table of nodes with the process IDs. */

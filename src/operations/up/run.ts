@@ -6,6 +6,7 @@
 import { join } from 'node:path';
 import { type Finished, note, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions } from '../../context/options.ts';
+import { advice } from '../../core/advice.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
@@ -175,7 +176,7 @@ function requireNoCluster(dir: string): void {
       ? `A cluster is already running from ${dir}${first === undefined ? '' : `, at 127.0.0.1:${first.port}`}.`
       : `${join(dir, 'cluster.json')} describes a cluster that is no longer running.`,
     {
-      hint: `Remove it with: trib down --dir ${dir}${running ? '; or use another --dir.' : ''}\nTo go on with that cluster, add --if-not-exists.`,
+      hint: `Remove it with: ${advice`trib down --dir ${dir}`}${running ? '; or use another --dir.' : ''}\nTo go on with that cluster, add --if-not-exists.`,
     },
   );
 }

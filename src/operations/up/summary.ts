@@ -1,6 +1,5 @@
 /** What pipes and terminals both show about a local cluster. */
 import type { Topology } from '../../cluster/topology.ts';
-import { shellWord } from '../../core/shell-words.ts';
 import type { LocalCluster, LocalNode } from '../../local/state.ts';
 import { tlsFilesOf } from '../../local/tls.ts';
 import type { Group } from '../../sentinel/group.ts';
@@ -16,14 +15,13 @@ export interface UpSummary {
   readonly down: string;
 }
 
-/** Flags that redis-cli and trib need to connect, with a leading space. */
-export function accessWords(dir: string, { password, tls }: LocalCluster): string {
-  const words = [
+/** Flags that redis-cli and trib need to connect. */
+export function accessWords(dir: string, { password, tls }: LocalCluster): string[] {
+  return [
     ...(password === undefined ? [] : ['--askpass']),
     ...(password?.user === undefined ? [] : ['--user', password.user]),
     ...(tls === undefined ? [] : ['--tls', '--cacert', tlsFilesOf(dir, tls).cacert]),
   ];
-  return words.map((word) => ` ${shellWord(word)}`).join('');
 }
 
 export function pidAt(address: string, nodes: readonly LocalNode[]): string {

@@ -5,6 +5,7 @@ import { groupCheckLines, groupColumns } from '../../cli/views/terminal/group.ts
 import { checkLines } from '../../cli/views/terminal/health.ts';
 import { nodeLines } from '../../cli/views/terminal/nodes.ts';
 import { duration, notice } from '../../cli/views/terminal/text.ts';
+import { commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { sentinelsIn } from '../../local/state.ts';
 import type { Status } from '../../local/status.ts';
@@ -19,9 +20,12 @@ export function upLines(
   const port = (group === undefined ? cluster.nodes : sentinelsIn(cluster.nodes))[0]?.port ?? '';
   const hints = [
     group === undefined
-      ? ['connect', `redis-cli -c -p ${port}${access}`]
-      : ['ask', `redis-cli -p ${port}${access} sentinel get-master-addr-by-name ${cluster.masterName}`],
-    ['check', `trib check 127.0.0.1:${port}${access}`],
+      ? ['connect', commandLine`redis-cli -c -p ${port} ${access}`]
+      : [
+          'ask',
+          commandLine`redis-cli -p ${port} ${access} sentinel get-master-addr-by-name ${cluster.masterName ?? ''}`,
+        ],
+    ['check', commandLine`trib check 127.0.0.1:${port} ${access}`],
     ['stop', down],
   ];
   const what = group === undefined ? 'The cluster' : 'The master with its Sentinels';

@@ -5,8 +5,9 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
+import { warnOfStray } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { verify } from './run.ts';
@@ -44,22 +45,25 @@ export class Verify extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Verify);
-    const seeds = seedsOf(words);
+    const { flags, words, afterFrom } = await this.read(Verify);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
     const { from = '' } = flags;
-    const isFolder = from !== '' && (!from.includes(':') || existsSync(from));
-    const given = isFolder ? undefined : await sourceOf(flags);
+    const isFolder = from !== '' && (existsSync(from) || !(from.includes(':') || isProfileName(from)));
+    const source = isFolder ? undefined : await sourceOf(flags);
     if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
     const request = {
       seeds,
-      source: { dir: from },
+      source: source?.seeds ?? { dir: from },
       partial: flags.partial,
-      ...given,
+      fromMaster: flags['from-master'],
       ...scopeOf(flags),
       maxLagMs: flags['max-lag'],
       ttlToleranceMs: flags['ttl-tolerance'],
     };
-    const runner = new Runner(await this.session(flags, seeds, given?.source), { output, flags });
+    const session = await this.session(flags, cluster, { source });
+    if (words.length > 1) warnOfStray(afterFrom, session);
+    const runner = new Runner(session, { output, flags });
     await runner.run(verify({ ...runner.options, ...request }));
   }
 }

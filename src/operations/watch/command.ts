@@ -1,10 +1,11 @@
 /** `trib watch`: shows a live view of a cluster. */
 
 import { boolean } from '@oclif/core/flags';
+import { withAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
 import { onSignals } from '../../cli/interrupts.ts';
-import { seedsOf } from '../../cli/seeds.ts';
+import { clusterOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
@@ -37,8 +38,9 @@ export class Watch extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Watch);
-    const seeds = seedsOf(words);
-    const session = await this.session(flags, seeds);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const { seeds } = cluster;
+    const session = await this.session(flags, cluster);
     const end = new AbortController();
     const stopListening = onSignals((name) => {
       process.exitCode = name === 'SIGINT' ? exitCodes.interrupted : exitCodes.terminated;
@@ -46,13 +48,14 @@ export class Watch extends TribCommand {
     });
     const canDraw = session.isTerminal && process.env['TERM'] !== 'dumb';
     const isOnce = flags.once || (session.mode === 'human' && !canDraw);
-    const states = watch({
+    const watched = watch({
       seeds,
       ...session.connection,
       signal: end.signal,
       checksFirst: isOnce,
       intervalMs: flags.interval * 1000,
     });
+    const states = withAdvice(watched, session);
     try {
       if (session.mode !== 'human') await writeLines(states, session, isOnce, end);
       else if (isOnce) await writeOnce(states, session);
@@ -61,6 +64,10 @@ export class Watch extends TribCommand {
       stopListening();
     }
   }
+}
+
+async function* withAdvice(states: AsyncIterable<WatchState>, { sides }: Session): AsyncIterable<WatchState> {
+  for await (const state of states) yield withAccess(state, sides);
 }
 
 async function writeOnce(states: AsyncIterable<WatchState>, session: Session): Promise<void> {

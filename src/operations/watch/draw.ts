@@ -16,7 +16,7 @@ import {
   problemLines,
   sentinelLines,
 } from './sections.ts';
-import { type Line, render } from './text.ts';
+import { type Line, render, rowsOf } from './text.ts';
 
 export interface Frame {
   readonly width: number;
@@ -77,7 +77,8 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
   const [forNodes = 0, forProblems = 0, forMoves = 0, forEvents = 0, forMap = 0, forHot = 0] = given;
   const wrapped = problemLines(state, width, maxLinesOfProblem);
   const unused = room - given.reduce((sum, lines) => sum + lines, 0);
-  const problemsShown = wrapped.length - problems.length <= unused ? wrapped : problems.slice(0, forProblems);
+  const wrappedRows = wrapped.reduce((sum, line) => sum + rowsOf(line, width), 0);
+  const problemsShown = wrappedRows - problems.length <= unused ? wrapped : problems.slice(0, forProblems);
   const maxScroll = Math.max(0, rows.length - forNodes);
   const first = Math.min(scroll, maxScroll);
   const mapShown = map.findLast(({ length }) => length <= forMap) ?? [];
@@ -96,7 +97,8 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
     ...events.slice(0, forEvents),
   ];
   if (isLive) {
-    while (shown.length < height - 1) shown.push([]);
+    for (let used = shown.reduce((sum, line) => sum + rowsOf(line, width), 0); used < height - 1; used++)
+      shown.push([]);
     shown.push([['dim', maxScroll === 0 ? 'q: quit' : 'q: quit   ↑ ↓: scroll the nodes']]);
   }
   return { lines: shown.slice(0, height).map((line) => render(line, width, paint)), maxScroll };

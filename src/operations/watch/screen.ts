@@ -2,7 +2,10 @@
  * Controls the terminal of a live view: alternate screen, hidden cursor, raw keys. Restores it however the process
  * ends, except after SIGKILL.
  */
+
 import type { ReadStream, WriteStream } from 'node:tty';
+import { printable } from '../../cli/style.ts';
+import { widthOf } from './text.ts';
 
 const enter = '\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[H\x1b[2J';
 const leave = '\x1b[?7h\x1b[?25h\x1b[?1049l';
@@ -59,17 +62,25 @@ export class Screen {
     this.#input.resume();
   }
 
-  /** Writes the changed lines in one write. */
-  show(lines: readonly string[]): void {
+  /** Writes the changed lines in one write. A line that is wider than the screen takes several rows. */
+  show(given: readonly string[]): void {
     if (!this.#isOpen) return;
+    const lines = given.map(printable);
+    const isWide = (line: string): boolean => widthOf(line) > this.width;
     const before = this.#shown;
+    this.#shown = lines;
+    if (lines.some(isWide) || before?.some(isWide)) {
+      if (lines.join('\n') === before?.join('\n')) return;
+      // The terminal wraps these lines itself, so that it copies each as one.
+      this.#output.write(`\x1b[H\x1b[?7h${lines.map((line) => `\x1b[J${line}`).join('\r\n')}\x1b[?7l`);
+      return;
+    }
     let text = before === undefined ? '\x1b[H\x1b[2J' : '';
     for (let row = 0; row < Math.max(lines.length, before?.length ?? 0); row++) {
       const line = lines[row] ?? '';
       // Erase first: after a line of full width, the cursor is still on its last character.
       if (line !== (before?.[row] ?? '')) text += `\x1b[${row + 1};1H\x1b[K${line}`;
     }
-    this.#shown = lines;
     if (text !== '') this.#output.write(text);
   }
 

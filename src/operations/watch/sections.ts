@@ -7,6 +7,7 @@ import type { MapSigns } from '../../cli/views/slot-map.ts';
 import { describeImpact } from '../../cluster/impact.ts';
 import { nameOfId, nodeById, slotOwners } from '../../cluster/topology.ts';
 import type { RunningJob } from '../../context/jobs/messages.ts';
+import { advicePattern } from '../../core/advice.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { type Group, namesOf } from '../../sentinel/group.ts';
@@ -149,6 +150,14 @@ export function problemLines(
       index === 0 ? label : padEnd('', labelWidth),
       line,
     ]);
+  // A command has a line of its own, and is never cut or broken.
+  const remedyLines = (remedy: string): Line[] =>
+    remedy.split(new RegExp(`${advicePattern}[.,]? ?`)).flatMap((part, index): Line[] => {
+      if (index % 2 === 1) return [[padEnd('', labelWidth), ['whole', part]]];
+      return part.trim() === ''
+        ? []
+        : entry(['dim', padEnd(index === 0 ? 'remedy' : '', labelWidth)], part.trim());
+    });
   const impact = group === undefined ? describeImpact(topology, findings) : undefined;
   return [
     title('problems'),
@@ -158,7 +167,7 @@ export function problemLines(
       const [remedy] = severity === 'error' && maxLines > 1 ? adviceOf(finding) : [];
       return [
         ...entry([markColours[severity], padEnd(severity, labelWidth)], message),
-        ...(remedy === undefined ? [] : entry(['dim', padEnd('remedy', labelWidth)], remedy)),
+        ...(remedy === undefined ? [] : remedyLines(remedy)),
       ];
     }),
   ];

@@ -2,13 +2,21 @@
 import stringWidth from 'fast-string-width';
 import type { Colour, Paint } from '../../cli/style.ts';
 
-/** A piece of a line, optionally with a colour. */
-export type Piece = string | readonly [Colour, string];
+/** A piece of a line, optionally with a colour. A "whole" piece is not cut: the terminal wraps it. */
+export type Piece = string | readonly [Colour | 'whole', string];
 export type Line = readonly Piece[];
 
 const ellipsis = '…';
 
 const graphemes = new Intl.Segmenter('en');
+
+/** The number of rows that a line takes on a terminal. */
+export function rowsOf(line: Line, width: number): number {
+  if (!line.some((piece) => piece[0] === 'whole')) return 1;
+  return Math.ceil(
+    widthOf(line.map((piece) => (typeof piece === 'string' ? piece : piece[1])).join('')) / width,
+  );
+}
 
 export function widthOf(text: string): number {
   return stringWidth(text);
@@ -33,6 +41,7 @@ export function render(line: Line, width: number, paint: Paint): string {
   let rendered = '';
   for (const piece of line) {
     const [colour, text] = typeof piece === 'string' ? [undefined, piece] : piece;
+    if (colour === 'whole') return rendered + paint('cyan', text);
     const shown = cut(text.replace(/\p{Cc}/gu, ' '), left);
     rendered += colour === undefined ? shown : paint(colour, shown);
     left -= widthOf(shown);

@@ -3,6 +3,7 @@
 import * as v from 'valibot';
 import { answeringMasters, claimantsBySlot } from '../../cluster/slot-facts.ts';
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, rangesOf, type SlotRange, type SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -94,7 +95,7 @@ function bystanderOf(
     'unsafe',
     'On Valkey, a move can be rolled back only in a cluster with a third master.',
     {
-      hint: 'Nothing was changed. Finish the move instead: remove what stopped it, then run trib fix without --roll-back.',
+      hint: `Nothing was changed. Finish the move instead: remove what stopped it, then run ${advice`trib fix`} without --roll-back.`,
     },
   );
 }

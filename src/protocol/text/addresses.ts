@@ -17,6 +17,8 @@ export interface Credentials {
   /** Undefined: the default user. */
   readonly username: string | undefined;
   readonly password: string;
+  /** Called when a server has refused a password. Returns true if `password` is another one now. */
+  readonly renew?: ((refused: string) => Promise<boolean>) | undefined;
 }
 
 /** An address with the additional parts of a redis:// URL. */

@@ -12,6 +12,10 @@ export function isAccessDenied(text: string): boolean {
   return /\b(NOAUTH|WRONGPASS|NOPERM)\b|called without any password|invalid password/.test(text);
 }
 
+export function isWrongPassword(text: string): boolean {
+  return /\bWRONGPASS\b|invalid password/.test(text);
+}
+
 /** A temporary state of the node or the network. */
 export function isTemporaryError(text: string): boolean {
   return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);

@@ -9,6 +9,7 @@
 import type { Command } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { DropClaim, NodeRef, TakeSlots } from '../../plan/plan.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -83,7 +84,7 @@ async function untilClaimed(
     new TribError(
       'timeout',
       `${formatAddress(client.address)} does not accept that slots belong to ${formatAddress(owner.address)}.`,
-      { hint: 'All nodes must reach each other. To find broken links, use trib check.' },
+      { hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.` },
     );
   await waitFor(context, giveUp, async () => {
     const known = SlotSet.fromRanges(
@@ -101,7 +102,7 @@ async function untilPonged(client: NodeClient, otherId: string, context: StepCon
   const heard = new Set<number>();
   const giveUp = () =>
     new TribError('timeout', `${formatAddress(client.address)} gets no replies on the cluster bus.`, {
-      hint: 'All nodes must reach each other. To find broken links, use trib check.',
+      hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.`,
     });
   await waitFor(context, giveUp, async () => {
     const line = (await fetchNodes(client)).find(({ id }) => id === otherId);
@@ -126,7 +127,7 @@ export async function dropClaim(
     throw new TribError(
       'unsafe',
       `${formatAddress(loser.address)} does not know that ${formatAddress(winner.address)} is a master, so it cannot give slots to it.`,
-      { hint: 'All nodes must know each other. To find those that do not, use trib check.' },
+      { hint: `All nodes must know each other. To find those that do not, use ${advice`trib check`}.` },
     );
   }
   if (opens) await sendAll(winner, setSlots(both, 'MIGRATING', node.id));
@@ -147,6 +148,6 @@ function requireMaster(lines: readonly NodeLine[], { address }: NodeClient): Nod
   const own = ownLineOf(lines);
   if (isMaster(own)) return own;
   throw new TribError('unsafe', `${formatAddress(address)} is no longer a master.`, {
-    hint: 'It has failed over. Run trib fix again.',
+    hint: `It has failed over. Run ${advice`trib fix`} again.`,
   });
 }

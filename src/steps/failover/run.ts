@@ -7,6 +7,7 @@ import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { joinLimits, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -154,8 +155,7 @@ async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContex
   throw refusal(node.address, command, reply);
 }
 
-const afterElection =
-  ' If it was promoted within the last four node timeouts (60 s by default), wait that long, then use trib resume.';
+const afterElection = ` If it was promoted within the last four node timeouts (60 s by default), wait that long, then use ${advice`trib resume`}.`;
 const strongerWays: Readonly<Record<FailoverWay, string>> = {
   manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
   force: `${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
@@ -173,7 +173,7 @@ async function untilPromoted(
   let attempt = 1;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${name} was not promoted: ${reason}.`, {
-      hint: `The slots keep their owner. See trib check.${strongerWays[way]}`,
+      hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
     });
   const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, attemptMs * attempts) };
   await waitFor(limited, giveUp, async ({ elapsedMs }) => {

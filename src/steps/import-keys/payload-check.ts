@@ -2,10 +2,12 @@
  * Refuses an import before its first key moves if a master cannot read the payloads of the source: servers read only
  * those of older versions. Tests the masters, since version numbers alone do not tell.
  */
+
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { slotOwners, type Topology } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -44,7 +46,7 @@ export async function refuseNewerSource(
 export async function newerSource(source: NodeClient, target: NodeClient): Promise<TribError> {
   const [from, to] = await Promise.all([source, target].map(nameAndAddress));
   return new TribError('unsafe', `${from} writes keys in a format that ${to} cannot read.`, {
-    hint: 'Run SAVE on the source, copy its RDB file to a folder, then run: trib restore FOLDER HOST:PORT',
+    hint: `Run SAVE on the source, copy its RDB file to a folder, then run: ${advice`trib restore FOLDER HOST:PORT`}`,
   });
 }
 

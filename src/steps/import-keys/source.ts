@@ -74,8 +74,20 @@ export async function askSourceInfo(pool: ClientPool, source: Peer): Promise<Inf
   );
 }
 
+/** The hints of a connection name the flags of the cluster. */
+export function hintForSource(hint: string): string {
+  return hint
+    .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
+    .replace(' or --cacertdir', '')
+    .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|insecure|proxy)\b)/g, '--from-');
+}
+
 function withPasswordHint(error: unknown): never {
-  if (!(error instanceof TribError && error.message.includes(': NOAUTH'))) throw error;
+  if (!(error instanceof TribError) || error.code !== 'auth') throw error;
+  if (!error.message.includes(': NOAUTH'))
+    throw error.hint?.includes('--pass')
+      ? new TribError('auth', error.message, { hint: hintForSource(error.hint), cause: error })
+      : error;
   throw new TribError('auth', error.message, {
     hint: 'Set the password of the source with --from-pass, --from-askpass or TRIB_FROM_AUTH.',
   });

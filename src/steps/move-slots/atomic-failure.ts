@@ -2,7 +2,9 @@
  * Explains why an atomic slot migration failed: the cause as reported by the server that knows it, a remedy, and
  * whether MIGRATE can be used instead.
  */
+
 import type { NodeClient } from '../../client/node-client.ts';
+import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
@@ -66,7 +68,7 @@ export function migrationFailure(
 
 function judge(said: string, source = '', target = ''): Partial<Failure> {
   if (mayHaveLostWrites(said)) {
-    const outcome = 'To see the owner of the slots, use trib check.';
+    const outcome = `To see the owner of the slots, use ${advice`trib check`}.`;
     return { outcome, advice: `See the log of ${source}.`, allowsMigrate: false };
   }
   if (isOutOfMemory(said))

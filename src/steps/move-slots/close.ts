@@ -6,6 +6,7 @@
 import type { Command, Reply } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { delay } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -133,7 +134,7 @@ async function verifyEnds(
   throw new TribError(
     'unsafe',
     `Slots ${formatRanges(rangesOf(slots), ',')} were not moved, to avoid losing keys: ${doubt.reason}.`,
-    { hint: 'A node has probably failed over. See trib check, then use trib resume.' },
+    { hint: `A node has probably failed over. See ${advice`trib check`}, then use ${advice`trib resume`}.` },
   );
 }
 

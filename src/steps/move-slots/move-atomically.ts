@@ -8,6 +8,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { StepContext } from '../../context/context.ts';
 import { note } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { retry } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
@@ -45,7 +46,7 @@ export function dialectFor({ hasOpen }: Stages, { atomic }: StepContext): Dialec
   if (atomic === undefined || (hasOpen && atomic.mayFallBack)) return undefined;
   if (hasOpen) {
     throw new TribError('unsafe', 'Some of the slots are partly moved with MIGRATE.', {
-      hint: 'Finish these moves first with --engine migrate or trib fix.',
+      hint: `Finish these moves first with --engine migrate or ${advice`trib fix`}.`,
     });
   }
   return dialects.find(({ brand }) => brand === atomic.dialect);

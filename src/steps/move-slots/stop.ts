@@ -1,7 +1,9 @@
 /** Cleans up after a move that cannot go on, although both its ends are still masters. */
+
 import { ifFailed, ReplyError } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { ReplicasBehind } from '../../context/guards/stops.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -19,8 +21,8 @@ export async function stopMove(step: MoveSlots, error: TribError, context: StepC
   const source = formatAddress(step.source.address);
   const state =
     open === undefined
-      ? `Slots may still be open; see \`trib check ${source}\``
-      : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: \`trib fix ${source} --roll-back\``;
+      ? `Slots may still be open; see ${advice`trib check ${source}`}`
+      : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: ${advice`trib fix ${source} --roll-back`}`;
   const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
   return new TribError(error.code, error.message, { hint, cause: error });
 }

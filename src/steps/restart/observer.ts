@@ -13,6 +13,7 @@ import {
 import { joinLimits, type StepContext, stillWaiting, uninterruptible } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { defaultRestartTimeoutMs, type Restarts } from '../../context/restarts.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, defaultPauseMs, poll } from '../../core/poll.ts';
 import type { NodeRef } from '../../plan/plan.ts';
@@ -66,7 +67,7 @@ export class Observer {
 
   /** The command that explains the state of the cluster. */
   get checkCommand(): string {
-    return `\`trib check ${nameOfNode(answeringNodes(this.topology)[0] ?? this.node)}\``;
+    return advice`trib check ${nameOfNode(answeringNodes(this.topology)[0] ?? this.node)}`;
   }
 
   /** From now on, the step is finished even if the operator interrupts. */

@@ -2,6 +2,7 @@
  * Restarts one node. Only the process with the run ID of the plan is restarted, only while it answers and the cluster
  * can spare it, and only after every node knows that it has no slots: a master that returned empty would empty its replicas.
  */
+
 import { describeState, isAlone, isUp } from '../../cluster/node-state.ts';
 import {
   isLoneMaster,
@@ -20,6 +21,7 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, messageOf, TribError } from '../../core/errors.ts';
@@ -167,7 +169,7 @@ function refuseNewIdentity({ topology, name, node }: Observer): void {
     'failed',
     `${name} has returned with another node ID than ${node.id.slice(0, 8)}: it has lost its nodes.conf.`,
     {
-      hint: `No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see \`trib check ${nameOfNode({ address: topology.seed })},${name}\`.`,
+      hint: `No further node was restarted. Keep cluster-config-file across restarts. To bring the node back, see ${advice`trib check ${nameOfNode({ address: topology.seed })},${name}`}.`,
     },
   );
 }

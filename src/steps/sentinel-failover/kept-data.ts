@@ -2,6 +2,7 @@
 
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
@@ -77,7 +78,7 @@ export class KeptData {
   warnOfDetached(): void {
     for (const replica of this.#detached) {
       const { host, port } = replica.address;
-      const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: redis-cli -h ${host} -p ${port} save`;
+      const message = `trib has detached ${nameOf(replica)} from its master. Unless it is promoted, the Sentinels attach it again after their failover-timeout, which overwrites its keys. Save them now, and copy the RDB file: ${advice`redis-cli -h ${host} -p ${port} save`}`;
       this.#context.emit(warning(message));
     }
   }

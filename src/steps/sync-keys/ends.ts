@@ -10,7 +10,7 @@ import { DataSet } from '../../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../../transfer/live/from-db.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
-import { poolOfSource } from '../import-keys/source.ts';
+import { hintForSource, poolOfSource } from '../import-keys/source.ts';
 
 export interface Ends {
   readonly source: DataSet;
@@ -34,11 +34,7 @@ export function openSource(
   const pool = poolOfSource(context.pool, context);
   return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
-    // The hints of a connection name the flags of the target.
-    const hint = cause.hint
-      .replaceAll('REDISCLI_AUTH', 'TRIB_FROM_AUTH')
-      .replace(' or --cacertdir', '')
-      .replaceAll(/--(?=(?:pass|user|tls|cacert|cert|key|sni|insecure|proxy)\b)/g, '--from-');
+    const hint = hintForSource(cause.hint);
     const lacksProxy =
       cause.code === 'connect' &&
       context.pool.options.proxy &&

@@ -5,8 +5,10 @@
  * once, so in a new cluster nodes with outdated views get one. In a running cluster this is not done, since it costs
  * a connection; there a node that takes slots announces them itself.
  */
+
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -23,7 +25,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
   let nudged = false;
   const giveUp = (reason: string) =>
     new TribError('timeout', `The nodes do not agree: ${reason}.`, {
-      hint: 'To see the differences, use trib check.',
+      hint: `To see the differences, use ${advice`trib check`}.`,
     });
   return waitFor(context, giveUp, async ({ elapsedMs }) => {
     const { nodes, answers } = await queryRelevant(step.nodes, context);

@@ -4,6 +4,7 @@
  */
 
 import { type StepContext, waitFor } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -12,7 +13,7 @@ import { tryAskNodes } from '../../survey/ask-node.ts';
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
   const giveUp = (reason: string) =>
     new TribError('timeout', `The cluster was created, but ${reason}.`, {
-      hint: 'To wait until it is available, use trib wait.',
+      hint: `To wait until it is available, use ${advice`trib wait`}.`,
     });
   return waitFor(context, giveUp, async () => {
     const views = await tryAskNodes(context.pool, nodes);

@@ -4,6 +4,7 @@ import { ConnectionLost } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/merge.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -82,7 +83,7 @@ export async function findInCluster(
         hint: 'Check the address and its port.',
       });
     throw new ConnectionLost(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
-      hint: `See trib check ${seed}`,
+      hint: `See ${advice`trib check ${seed}`}`,
     });
   }
   const { node, error } = failure;

@@ -10,6 +10,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { nextTurn } from '../../core/real-time.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
+import { isWrongPassword } from '../../protocol/text/server-replies.ts';
 import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.ts';
 import { askSizes } from '../../survey/key-samples.ts';
 import { BatchSize } from './batch-size.ts';
@@ -46,6 +47,8 @@ interface Turn {
   commands: number;
   requests: number;
 }
+
+const passwordRenewed = 'TRYAGAIN The password has expired and was renewed';
 
 export class Sender {
   readonly #context: StepContext;
@@ -107,9 +110,14 @@ export class Sender {
     const keys = ([] as Buffer[]).concat(...batches);
     const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
     const batch = { database: way.database ?? 0, keys };
+    const password = way.credentials?.password ?? '';
     const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
     const failure =
       replies.slice(0, batches.length).find((reply) => reply instanceof ReplyError)?.message ?? '';
+    // MIGRATE logs in each time, so it is the first to meet a token that has expired. The caller sends the batch again.
+    if (isWrongPassword(failure) && (await way.credentials?.renew?.(password)))
+      for (const index of batches.keys())
+        if (replies[index] instanceof ReplyError) replies[index] = new ReplyError(passwordRenewed);
     // One broken connection has many possible causes.
     this.#breaks = failure.startsWith('IOERR') ? this.#breaks + 1 : 0;
     // The caller sends a batch that has failed again, alone.

@@ -8,6 +8,7 @@ import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/co
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
+import { advice } from '../../core/advice.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
@@ -112,7 +113,7 @@ export class KeySender {
           'timeout',
           `Keys could not be written for ${Math.round(waitedMs / 1000)} s: ${reason}`,
           {
-            hint: 'The keys that were written stay in the cluster. Continue when trib check reports no errors.',
+            hint: `The keys that were written stay in the cluster. Continue when ${advice`trib check`} reports no errors.`,
           },
         ),
     });

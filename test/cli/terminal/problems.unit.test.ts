@@ -6,7 +6,7 @@ import type { Topology } from '../../../src/cluster/topology.ts';
 import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
 import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
-const session = { width: 80, paint: plainPaint, signs: signsFor({}), accessWords: [] as string[] };
+const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true as string[] };
 
 function linesOf(
   topology: Topology,

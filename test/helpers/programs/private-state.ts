@@ -6,4 +6,8 @@ import { afterAll } from 'vitest';
 
 const dir = mkdtempSync(join(tmpdir(), 'trib-state-'));
 process.env['XDG_STATE_HOME'] = dir;
+// Nor must the profiles or the default cluster of the developer.
+process.env['XDG_CONFIG_HOME'] = join(dir, 'config');
+delete process.env['TRIB_CLUSTER'];
+delete process.env['TRIB_DIR'];
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

@@ -1,5 +1,7 @@
 /** Formats a failure for a terminal: the message, followed by the hint. */
+
 import type { ErrorCode } from '../../../core/errors.ts';
+import { plainMessage } from '../../advised-access.ts';
 import { paintFor, signsFor } from '../../style.ts';
 import { paragraph } from './text.ts';
 
@@ -10,7 +12,6 @@ export function failureLines(code: ErrorCode, message: string, hint = ''): strin
   const session = {
     paint: paintFor(true, !argv.includes('--no-color'), env),
     width: stderr.columns || usualWidth,
-    accessWords: [],
   };
   const sign = code === 'interrupted' ? '' : session.paint('red', signsFor(env).error);
   // These marks are for scripts; on a terminal the colour replaces them.
@@ -20,6 +21,8 @@ export function failureLines(code: ErrorCode, message: string, hint = ''): strin
   return [
     ...paragraph(first, session, { sign }),
     // Do not wrap indented lines: they are commands to copy, or lists.
-    ...more.flatMap((line) => (/^\s/.test(line) ? [line] : paragraph(line, session, { indent }))),
+    ...more.flatMap((line) =>
+      /^\s/.test(line) ? [plainMessage(line)] : paragraph(line, session, { indent }),
+    ),
   ];
 }

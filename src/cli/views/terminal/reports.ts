@@ -1,9 +1,10 @@
 /** Shows notes, replies and results on a terminal. */
 
 import type { Finished, TribEvent } from '../../../context/events.ts';
-import { escapeControls } from '../../../core/escape.ts';
+import { advice } from '../../../core/advice.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
+import { messageWithAccess } from '../../advised-access.ts';
 import type { Session } from '../../session.ts';
 import type { Output, Settled } from '../output.ts';
 import { duration, notice } from './text.ts';
@@ -12,7 +13,11 @@ export function reportLines(event: TribEvent, session: Session): string[] {
   if (event.type === 'note') return notice(event.severity, event.message, session);
   if (event.type === 'replied') return replyLines(event, session);
   if (event.type !== 'plan-saved') return [];
-  return notice('note', `Saved the plan to ${event.file}. To run it: \`trib apply ${event.file}\``, session);
+  return notice(
+    'note',
+    `Saved the plan to ${event.file}. To run it: ${messageWithAccess(advice`trib apply ${event.file}`, session.sides)}`,
+    session,
+  );
 }
 
 export function endingOf(
@@ -35,5 +40,5 @@ function replyLines({ node, ok, reply }: TribEvent & { type: 'replied' }, { pain
 
 function replyText(reply: unknown): string {
   if (Array.isArray(reply)) return reply.map(replyText).join('\n');
-  return reply === null ? '(nil)' : escapeControls(String(reply).replaceAll('\r\n', '\n')).replace(/\n$/, '');
+  return reply === null ? '(nil)' : String(reply).replaceAll('\r\n', '\n').replace(/\n$/, '');
 }

@@ -1,6 +1,6 @@
 /**
  * Shows an operation on a terminal: the plan, one progress line, warnings and the result. For pipes, pipe-view.ts
- * prints the lines of redis-cli.
+ * prints the lines of redis-cli, except with --quiet.
  */
 
 import ora, { type Ora } from 'ora';
@@ -8,6 +8,7 @@ import type { Topology } from '../../../cluster/topology.ts';
 import type { Finished, TribEvent } from '../../../context/events.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Session } from '../../session.ts';
+import { printable } from '../../style.ts';
 import { marked } from '../marks.ts';
 import { linesFor, type Output, type Settled, type View } from '../output.ts';
 import { groupCheckLines } from './group.ts';
@@ -16,7 +17,7 @@ import { planLines, stepText } from './plans.ts';
 import type { Checked } from './problems.ts';
 import { Progress } from './progress.ts';
 import { endingOf, reportLines } from './reports.ts';
-import { capital, duration } from './text.ts';
+import { capital, duration, notice } from './text.ts';
 
 export class TerminalView implements View {
   readonly #session: Session;
@@ -29,7 +30,10 @@ export class TerminalView implements View {
   /** Result of an import or a restore. */
   #settled: Settled | undefined;
 
-  constructor(session: Session, output: Output) {
+  readonly #showsPlan: boolean;
+
+  constructor(session: Session, output: Output, showsPlan: boolean) {
+    this.#showsPlan = showsPlan;
     this.#session = session;
     this.#output = output;
     this.#spinner = ora({ stream: process.stdout, discardStdin: false, color: 'cyan' });
@@ -88,9 +92,13 @@ export class TerminalView implements View {
     this.#plan = plan;
     const preview = this.#output.terminal?.preview?.(plan, topology);
     if (preview === undefined || (!isFirst && this.#output.findings !== 'repaired')) return;
-    if (isFirst && this.#output.findings === 'repaired') this.#print([...this.#remaining(false), '']);
+    // The heading of a plan without steps is the result.
+    const isShown = this.#showsPlan || plan.steps.length === 0;
+    if (isShown && isFirst && this.#output.findings === 'repaired')
+      this.#print([...this.#remaining(false), '']);
     this.#checked = undefined;
-    this.#print(planLines(plan, preview, this.#session));
+    const warnings = (preview.warnings ?? []).flatMap((text) => notice('warning', text, this.#session));
+    this.#print(isShown ? planLines(plan, preview, this.#session) : warnings);
   }
 
   #finished(event: Finished): void {
@@ -128,11 +136,13 @@ export class TerminalView implements View {
   }
 
   #spin(text: string): void {
+    if (this.#session.isQuiet) return;
     // Cut the text to one line, or the display would jump.
     const room = this.#session.width - 3;
     // Progress lines already fit, and their colour codes must not be cut.
+    const shown = printable(text);
     this.#spinner.text =
-      text.includes('\u001b') || text.length <= room ? text : `${text.slice(0, room - 1)}…`;
+      shown.includes('\u001b') || shown.length <= room ? shown : `${shown.slice(0, room - 1)}…`;
     if (!this.#spinner.isSpinning) this.#spinner.start();
   }
 }

@@ -1,9 +1,10 @@
 /** Formats text for a terminal: wrapped paragraphs with unbroken command lines, ranges and durations. */
 
+import { advicePattern } from '../../../core/advice.ts';
 import { formatRange, type SlotRange } from '../../../protocol/slots/slot-set.ts';
 import type { Session } from '../../session.ts';
 import type { Colour } from '../../style.ts';
-import { type Mark, paintedSign } from '../marks.ts';
+import { labelled, type Mark, paintedSign } from '../marks.ts';
 
 export interface Paragraph {
   /** Painted sign before the first line. Further lines are indented to match. */
@@ -13,11 +14,11 @@ export interface Paragraph {
 }
 
 /** Commands are marked with backquotes: shown unbroken and in colour, without the quotes. */
-const pieces = /`([^`]*)`(\S*)|\S+/g;
+const pieces = new RegExp(`${advicePattern}(\\S*)|\\S+`, 'g');
 
 export function paragraph(
   text: string,
-  session: Pick<Session, 'width' | 'paint' | 'accessWords'>,
+  session: Pick<Session, 'width' | 'paint'>,
   options: Paragraph = {},
 ): string[] {
   const { sign = '', indent = 0, colour } = options;
@@ -27,13 +28,13 @@ export function paragraph(
   let [line, length] = ['', 0];
   let isSentenceOver = false;
   for (const [word, command, tail = ''] of text.matchAll(pieces)) {
-    // Drop a full stop after a command, or it would be copied with it. The next sentence gets a line of its own.
-    const shown = command === undefined ? word : withAccess(command, session) + tail.replace(/^\.$/, '');
+    // Drop the punctuation after a command, or it would be copied with it. What follows gets a line of its own.
+    const shown = command === undefined ? word : command + tail.replace(/^[.,:;]$/, '');
     if (length > 0 && (isSentenceOver || length + 1 + shown.length > width)) {
       lines.push(line);
       [line, length] = ['', 0];
     }
-    isSentenceOver = command !== undefined && tail === '.';
+    isSentenceOver = command !== undefined && tail !== '?';
     const shownIn = command === undefined ? colour : 'cyan';
     const painted = shownIn === undefined ? shown : session.paint(shownIn, shown);
     line += (length > 0 ? ' ' : '') + painted;
@@ -45,21 +46,12 @@ export function paragraph(
   );
 }
 
-export type Style = Pick<Session, 'width' | 'paint' | 'signs' | 'accessWords'>;
+export type Style = Pick<Session, 'isTerminal' | 'width' | 'paint' | 'signs'>;
 
 /** A paragraph that begins with the sign of its kind. */
 export function notice(kind: Mark, text: string, session: Style, indent = 0): string[] {
+  if (!session.isTerminal) return [labelled(kind, text)];
   return paragraph(text, session, { sign: paintedSign(kind, session), indent });
-}
-
-/** Adds the connection flags of this run to a trib command. */
-export function withAccess(command: string, { accessWords }: Pick<Session, 'accessWords'>): string {
-  if (accessWords.length === 0 || !command.startsWith('trib ')) return command;
-  const words = accessWords.join(' ');
-  // Everything after the address of `call` belongs to the command.
-  return command.startsWith('trib call ')
-    ? `trib call ${words} ${command.slice('trib call '.length)}`
-    : `${command} ${words}`;
 }
 
 /** "0-99, 200, 300-400 and 12 more": shows at most `most` ranges. */

@@ -1,0 +1,124 @@
+/** Adds the cluster of this run, with its profile or connection flags, to the commands that trib advises. Pure. */
+import type { TribEvent } from '../context/events.ts';
+import { inMessage, isCommandLine, replaceAdvice } from '../core/advice.ts';
+import { shellLine, wordsOfLine } from '../core/shell-words.ts';
+import { type Settings, settingWords } from './settings.ts';
+
+/** How this run reaches its cluster, or its source. */
+export interface Side {
+  readonly addresses: readonly string[];
+  /** `besides`: the flags that override it. */
+  readonly profile?:
+    | { readonly name: string; readonly addresses: readonly string[]; readonly besides: Settings }
+    | undefined;
+  /** Flags and profile together. */
+  readonly settings: Settings;
+  /** Another command has to be given the password again, unless it is in REDISCLI_AUTH. */
+  readonly password?: 'environment' | 'typed' | undefined;
+}
+
+export interface Sides {
+  readonly cluster: Side;
+  readonly source?: Side | undefined;
+}
+
+const placeholder = 'HOST:PORT';
+const withoutCluster = ['up', 'down', 'status', 'help', 'profile', '--help'];
+/** The cluster is their second argument. */
+const clusterSecond = ['add-node', 'restore', 'apply', 'diff'];
+
+/** Returns other text than a command line of core/advice.ts unchanged. */
+export function commandWithAccess(line: string, sides: Sides): string {
+  if (!isCommandLine(line)) return line;
+  const [program, ...words] = wordsOfLine(line);
+  if (program === 'redis-cli') return redisCliLine(words, sides);
+  const [name] = words;
+  if (program !== 'trib' || name === undefined || withoutCluster.includes(name) || words.includes('--help'))
+    return line;
+  return shellLine([program, name, ...tribWords(name, words.slice(1), sides)]);
+}
+
+function tribWords(name: string, words: readonly string[], { cluster, source }: Sides): string[] {
+  if (name === 'sync' && words[0] === '--from') {
+    const named = nameCluster(words[1], source ?? cluster, 'source');
+    return words.toSpliced(1, 1, named.word).toSpliced(-1, 0, ...named.flags);
+  }
+  // The source of an import is in the plan, and so is its profile.
+  const ofSource =
+    (name === 'apply' || name === 'resume') && source !== undefined ? sourceOfPlan(source) : [];
+  const at = clusterSecond.includes(name) ? 1 : 0;
+  const given = words[at]?.startsWith('--') ? undefined : words[at];
+  if (given === undefined && (name === 'apply' || name === 'diff') && cluster.profile === undefined)
+    return [...words, ...settingWords(cluster.settings, 'cluster'), ...ofSource];
+  const side =
+    given !== undefined && isOfSource(given.split(','), { cluster, source }) ? (source ?? cluster) : cluster;
+  const { word, flags } = nameCluster(given, side, 'cluster');
+  const named = words.toSpliced(at, given === undefined ? 0 : 1, word);
+  // Everything after the address of `call` belongs to the command.
+  return name === 'call' ? [...flags, ...named] : [...named, ...flags, ...ofSource];
+}
+
+function sourceOfPlan({ profile, settings }: Side): string[] {
+  const { user, proxy, 'pass-command': command } = profile?.besides ?? settings;
+  return settingWords({ user, proxy, 'pass-command': command }, 'source');
+}
+
+function isOfSource(addresses: readonly string[], { cluster, source }: Sides): boolean {
+  const has = (side: Side | undefined): boolean => addresses.some((one) => side?.addresses.includes(one));
+  return has(source) && !has(cluster);
+}
+
+/** A profile takes the place of its own addresses. Other nodes get its settings as flags. */
+function nameCluster(
+  given: string | undefined,
+  side: Side,
+  of: 'cluster' | 'source',
+): { word: string; flags: string[] } {
+  const { profile, settings } = side;
+  const addresses = given === undefined || given === placeholder ? side.addresses : given.split(',');
+  if (profile === undefined || !addresses.some((one) => profile.addresses.includes(one)))
+    return { word: addresses.join(',') || placeholder, flags: settingWords(settings, of) };
+  const further = addresses.filter((one) => !profile.addresses.includes(one));
+  return { word: [`@${profile.name}`, ...further].join(','), flags: settingWords(profile.besides, of) };
+}
+
+/** The words begin with -h HOST -p PORT. With --askpass, redis-cli reads the password from a pipe too. */
+function redisCliLine(words: readonly string[], sides: Sides): string {
+  const isSource = isOfSource([`${words[1]}:${words[3]}`], sides);
+  const { settings, password } = isSource ? (sides.source ?? sides.cluster) : sides.cluster;
+  const command = settings['pass-command'];
+  const asks = command !== undefined || password === 'typed' || (isSource && password !== undefined);
+  const flags = [...settingWords(settings, 'redisCli'), ...(asks ? ['--askpass'] : [])];
+  const line = shellLine(['redis-cli', ...words.toSpliced(4, 0, ...flags)]);
+  return command === undefined ? line : `${shellLine(['sh', '-c', command])} | ${line}`;
+}
+
+export function messageWithAccess(text: string, sides: Sides): string {
+  return replaceAdvice(text, (line) => inMessage(commandWithAccess(line, sides)));
+}
+
+/** For pipes and JSON: a command that ends its line loses its backquotes, so that the line can be copied to its end. */
+export function plainMessage(text: string): string {
+  return replaceAdvice(text, (line, isLast) => (isLast ? line : inMessage(line)));
+}
+
+const messageFields = ['message', 'cure', 'text', 'remedy', 'doubt'];
+const listFields = ['findings', 'remedies', 'results'];
+
+/** Returns a finding, a report or an event, with access in each of its commands. */
+export function withAccess<Value extends object>(value: Value, sides: Sides): Value {
+  const changed = Object.entries(value).map(([name, field]: [string, unknown]) => {
+    if (Array.isArray(field) && listFields.includes(name))
+      return [name, field.map((each) => withAccess(each, sides))];
+    if (typeof field !== 'string') return [name, field];
+    if (name === 'command') return [name, commandWithAccess(field, sides)];
+    return [name, messageFields.includes(name) ? messageWithAccess(field, sides) : field];
+  });
+  return Object.fromEntries(changed);
+}
+
+const advising: readonly TribEvent['type'][] = ['checked', 'group-checked', 'preflight', 'accounted', 'note'];
+
+export function eventWithAccess(event: TribEvent, sides: Sides): TribEvent {
+  return advising.includes(event.type) ? withAccess(event, sides) : event;
+}

@@ -1,0 +1,91 @@
+/** Knows what people type from the habits of other tools, and what they mean by it. Pure. */
+import { suggestionFor } from '../core/suggest.ts';
+
+function inverted(table: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
+  return new Map(
+    Object.entries(table).flatMap(([meant, words]) => words.split(' ').map((word) => [word, meant])),
+  );
+}
+
+const commandSynonyms = inverted({
+  'add-node': 'add join meet',
+  backup: 'dump save snapshot',
+  call: 'exec run',
+  check: 'health doctor',
+  create: 'init',
+  'del-node': 'remove-node delete-node rm-node remove delete rm forget',
+  down: 'stop',
+  failover: 'promote switchover',
+  fix: 'repair',
+  locate: 'keyslot where',
+  nodes: 'list ls',
+  profile: 'profiles context',
+  rebalance: 'balance',
+  reshard: 'move move-slots migrate',
+  restart: 'upgrade',
+  resume: 'continue',
+  sync: 'copy',
+  up: 'start',
+  watch: 'top monitor',
+});
+
+const flagSynonyms = inverted({
+  '--cacert': '--ca --ca-cert --ca-file',
+  '--from': '--source --src',
+  '--pass': '--password --auth',
+  '--quiet': '--silent',
+  '--slots': '--count',
+  '--tls': '--ssl',
+  '--to': '--target --dest --destination',
+  '--user': '--username',
+});
+
+const addressFlags = [
+  '-h',
+  '-p',
+  '-u',
+  '--host',
+  '--hostname',
+  '--port',
+  '--url',
+  '--address',
+  '--node',
+  '--seed',
+  '--cluster',
+];
+
+export function meantCommand(word: string, known: readonly string[]): string | undefined {
+  return commandSynonyms.get(word) ?? suggestionFor(word, known);
+}
+
+/** Sentences for unknown flags. `known`: the flags of the command, with their dashes. */
+export function flagHints(unknown: readonly string[], known: readonly string[]): string[] {
+  const connects = known.includes('--proxy');
+  const isAddress = (flag: string): boolean => connects && addressFlags.includes(flag);
+  const meant = unknown.flatMap((flag) => {
+    if (isAddress(flag) || (connects && flag === '--profile')) return [];
+    const synonym = flagSynonyms.get(flag) ?? flag.replace(/^--cluster-/, '--');
+    return known.includes(synonym) ? synonym : (suggestionFor(flag, known) ?? []);
+  });
+  return [
+    ...(meant.length === 0 ? [] : [`Did you mean ${meant.join(', ')}?`]),
+    ...(unknown.some(isAddress) ? ['Give the address as an argument, without a flag: HOST:PORT.'] : []),
+    ...(connects && unknown.includes('--profile')
+      ? ['Give the profile in place of the address: @NAME.']
+      : []),
+  ];
+}
+
+/** Moves flags from before the command behind it, as in `trib --tls check`. `valued`: the flags that take a value. */
+export function commandFirst(words: readonly string[], valued: ReadonlySet<string>): readonly string[] {
+  let at = 0;
+  for (let word = words[0]; word?.startsWith('-') && word !== '--'; word = words[at])
+    at += valued.has(word) || (addressFlags.includes(word) && !isHelp(words, at)) ? 2 : 1;
+  const name = words[at];
+  return name === undefined ? words : [name, ...words.toSpliced(at, 1)];
+}
+
+/** `trib -h reshard` asks for help; `trib -h HOST check` does not. */
+function isHelp(words: readonly string[], at: number): boolean {
+  return words[at] === '-h' && words.length <= at + 2;
+}

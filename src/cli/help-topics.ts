@@ -1,0 +1,49 @@
+/** The topics of `trib help`, each with the flags that several commands share. */
+import { outputFlags } from './base-command.ts';
+import { connectionFlags } from './connection.ts';
+import { dataLossFlags, guardFlags, planFlags, waitForNodesFlags } from './flags.ts';
+import { moveFlags } from './move-flags.ts';
+import { sourceFlags, sourceTlsFlags } from './source-flags.ts';
+
+interface Flag {
+  readonly type: 'boolean' | 'option';
+  readonly summary?: string;
+  readonly char?: string;
+  readonly helpValue?: string | string[];
+  readonly options?: readonly string[];
+  readonly allowNo?: boolean;
+  readonly default?: unknown;
+}
+
+export interface HelpTopic {
+  readonly text: string;
+  readonly flags: Readonly<Record<string, Flag>>;
+}
+
+const { 'max-load': maxLoad, ...guards } = guardFlags;
+
+export const helpTopics: Readonly<Record<string, HelpTopic>> = {
+  connect: {
+    text: 'A cluster is HOST:PORT of any of its nodes, several with commas, or a port on this machine. @NAME is a profile (trib help profile), and @local the cluster of trib up.\n\nWithout an address, a command takes the addresses in its other arguments, then TRIB_CLUSTER. A command that only reads then tries the local cluster.\n\nA NODE is its host:port, its ID, a prefix of its ID, or its port if no other node has that.',
+    flags: connectionFlags,
+  },
+  moving: { text: 'These flags set how keys are moved.', flags: { ...moveFlags, 'max-load': maxLoad } },
+  output: {
+    text: 'A terminal shows the plan, the progress and the result. A pipe gets the lines of redis-cli --cluster.',
+    flags: outputFlags,
+  },
+  safety: {
+    text: 'Before a change, trib makes a plan and checks it against the nodes. If it refuses, the exit code is 5, and the message names the flag that accepts the risk.',
+    flags: {
+      plan: planFlags.plan,
+      'join-timeout': planFlags['join-timeout'],
+      ...waitForNodesFlags,
+      ...guards,
+      ...dataLossFlags,
+    },
+  },
+  source: {
+    text: 'The source of import, sync and verify has connection flags of its own. --from @NAME brings those of a profile. import has no flags for TLS: without a profile, it uses those of the cluster.',
+    flags: { ...sourceFlags, ...sourceTlsFlags },
+  },
+};

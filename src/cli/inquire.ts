@@ -1,0 +1,26 @@
+/** Asks one question on a terminal. */
+import { TribError } from '../core/errors.ts';
+
+/** Throws a TribError ("interrupted") after Ctrl-D, which inquirer would wait out for ever. */
+export async function inquire(
+  question: object,
+  output: NodeJS.WriteStream = process.stdout,
+): Promise<unknown> {
+  const { inquirer } = await import('./inquirer.ts');
+  const { stdin } = process;
+  const ended = new AbortController();
+  // At the end of the input, readline closes and pauses its stream.
+  const onKey = (_: unknown, key?: { ctrl?: boolean; name?: string }): void => {
+    if (key?.ctrl === true && key.name === 'd') setImmediate(() => stdin.isPaused() && ended.abort());
+  };
+  stdin.on('keypress', onKey);
+  try {
+    const prompt = inquirer.createPromptModule({ output, signal: ended.signal });
+    const answers = await prompt([{ ...question, name: 'answer' } as never]);
+    return Reflect.get(answers, 'answer');
+  } catch (error) {
+    throw ended.signal.aborted ? new TribError('interrupted', 'Nothing was changed.') : error;
+  } finally {
+    stdin.off('keypress', onKey);
+  }
+}

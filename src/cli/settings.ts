@@ -1,0 +1,59 @@
+/** Defines the connection settings that flags and profiles share, by the names of the flags. They contain no password. */
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { proxyOf } from './proxy-flags.ts';
+
+export interface Settings {
+  readonly 'connect-timeout'?: number | undefined;
+  readonly proxy?: string | undefined;
+  readonly user?: string | undefined;
+  readonly 'pass-command'?: string | undefined;
+  readonly tls?: boolean | undefined;
+  readonly insecure?: boolean | undefined;
+  readonly cacert?: string | undefined;
+  readonly cacertdir?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly sni?: string | undefined;
+  readonly 'tls-ciphers'?: string | undefined;
+  readonly 'tls-ciphersuites'?: string | undefined;
+}
+
+/** In the order of a command line. `source`: there is a flag --from-NAME. `redisCli`: redis-cli has the same flag. */
+const table = {
+  'connect-timeout': { kind: 'seconds', source: false, redisCli: false },
+  proxy: { kind: 'text', source: true, redisCli: false },
+  user: { kind: 'text', source: true, redisCli: true },
+  'pass-command': { kind: 'text', source: true, redisCli: false },
+  tls: { kind: 'switch', source: true, redisCli: true },
+  insecure: { kind: 'switch', source: true, redisCli: true },
+  cacert: { kind: 'path', source: true, redisCli: true },
+  cacertdir: { kind: 'path', source: false, redisCli: true },
+  cert: { kind: 'path', source: true, redisCli: true },
+  key: { kind: 'path', source: true, redisCli: true },
+  sni: { kind: 'text', source: true, redisCli: true },
+  'tls-ciphers': { kind: 'text', source: false, redisCli: true },
+  'tls-ciphersuites': { kind: 'text', source: false, redisCli: true },
+} as const satisfies Record<keyof Settings, object>;
+
+export const settingNames = Object.keys(table) as (keyof Settings)[];
+
+export function kindOfSetting(name: keyof Settings): (typeof table)[keyof Settings]['kind'] {
+  return table[name].kind;
+}
+
+/** The settings among flags, without those that are not given. */
+export function settingsIn(flags: object, prefix: '' | 'from-' = ''): Settings {
+  const entries = settingNames.map((name) => [name, Reflect.get(flags, prefix + name)]);
+  return Object.fromEntries(entries.filter(([, value]) => value !== undefined && value !== false));
+}
+
+/** The settings as flags of trib, of its source, or of redis-cli. The login of a proxy is left out. */
+export function settingWords(settings: Settings, of: 'cluster' | 'source' | 'redisCli'): string[] {
+  return settingNames.flatMap((name) => {
+    const proxy = name === 'proxy' ? proxyOf('--proxy', settings.proxy) : undefined;
+    const value = proxy === undefined ? settings[name] : `socks5://${formatAddress(proxy)}`;
+    if (value === undefined || value === false || (of !== 'cluster' && !table[name][of])) return [];
+    const flag = `${of === 'source' ? '--from-' : '--'}${name}`;
+    return value === true ? [flag] : [flag, String(value)];
+  });
+}

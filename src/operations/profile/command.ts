@@ -1,0 +1,156 @@
+/** `trib profile`: names clusters, with their addresses and connection flags. */
+
+import { relative, resolve, sep } from 'node:path';
+import { string } from '@oclif/core/args';
+import { boolean } from '@oclif/core/flags';
+import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { connectionFlags } from '../../cli/connection.ts';
+import { homeFolder } from '../../cli/home-folders.ts';
+import { changeProfiles, profileFile, profileNamed, readProfiles } from '../../cli/profiles/file.ts';
+import { localProfile } from '../../cli/profiles/local.ts';
+import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';
+import { proxyOf } from '../../cli/proxy-flags.ts';
+import { type Session, writeJson } from '../../cli/session.ts';
+import { kindOfSetting, type Settings, settingNames, settingsIn, settingWords } from '../../cli/settings.ts';
+import { tlsOf } from '../../cli/tls-flags.ts';
+import { marked } from '../../cli/views/marks.ts';
+import { tableLines } from '../../cli/views/table.ts';
+import { capital } from '../../cli/views/terminal/text.ts';
+import { refuseMore, wrongWords } from '../../cli/words.ts';
+import { commandLine } from '../../core/advice.ts';
+import { TribError } from '../../core/errors.ts';
+import { formatAddress, parseEndpoints } from '../../protocol/text/addresses.ts';
+
+const { pass: _, askpass: __, ...settingFlags } = connectionFlags;
+
+const actions = ['add', 'list', 'show', 'remove'];
+
+export class ProfileCommand extends BareCommand {
+  static override summary = 'Name a cluster with its connection flags, for use as @NAME.';
+  static override description =
+    '@NAME stands wherever the address of a cluster does. Flags beside it override those of the profile. @local is the cluster of "trib up".\n\nProfiles are in ~/.config/trib/profiles.yaml (XDG_CONFIG_HOME), which you may edit and commit. Under "profiles:", each name has "addresses" and connection flags without their dashes, such as "tls: true". Paths may begin with ~ or be relative to the file. The file never holds a password: use --pass-command or REDISCLI_AUTH.';
+  static override usage = 'profile add NAME HOST:PORT... | list | show NAME | remove NAME';
+  static override examples = [
+    "<%= config.bin %> profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'",
+    '<%= config.bin %> check @prod',
+    '<%= config.bin %> profile list',
+  ];
+  static override strict = false;
+  static override args = { action: string({ summary: 'What to do.', options: actions }) };
+  static override flags = {
+    replace: boolean({ summary: 'With add: overwrite the profile of that name.' }),
+    ...outputFlags,
+    ...settingFlags,
+  };
+
+  override async run(): Promise<void> {
+    const { flags, words } = await this.read(ProfileCommand);
+    const session = await this.outputSession(flags);
+    const [action = 'list', given, ...rest] = words;
+    const settings = settingsIn(flags);
+    const [needless] = [...settingWords(settings, 'cluster'), ...(flags.replace ? ['--replace'] : [])];
+    if (action !== 'add' && needless !== undefined)
+      throw new TribError('usage', `${needless} only works with trib profile add.`);
+    if (action === 'list') {
+      refuseMore(words.slice(1), ProfileCommand.usage);
+      return list(await readProfiles(), session);
+    }
+    if (given === undefined) throw wrongWords('Missing NAME, the name of the profile.', ProfileCommand.usage);
+    const name = given.replace(/^@/, '');
+    if (action === 'add') return add(await profileOf(name, rest, settings), flags.replace, session);
+    refuseMore(rest, ProfileCommand.usage);
+    if (action === 'remove') return remove(name, session);
+    show(name === 'local' ? localProfile() : profileNamed(await readProfiles(), name), session);
+  }
+}
+
+/** Throws a TribError ("usage"), also for certificates that cannot be read. */
+async function profileOf(name: string, words: readonly string[], given: Settings): Promise<Profile> {
+  const wrongName = whyNameIsWrong(name);
+  if (wrongName !== undefined) throw wrongWords(`${capital(wrongName)}.`, ProfileCommand.usage);
+  if (words.length === 0) throw wrongWords('Missing HOST:PORT, a node of the cluster.', ProfileCommand.usage);
+  const addresses = parseEndpoints(words);
+  const byUrl = addresses.some(({ tls }) => tls) && { tls: true };
+  const profile = {
+    name,
+    addresses,
+    settings: { ...withPaths(given, (path) => resolve(withHome(path))), ...byUrl },
+  };
+  proxyOf('--proxy', given.proxy);
+  await tlsOf(profile.settings);
+  const [, fault] = faultOf(profile) ?? [];
+  if (fault !== undefined) throw new TribError('usage', `${capital(fault)}.`);
+  return profile;
+}
+
+function withPaths(settings: Settings, change: (path: string) => string): Settings {
+  const paths = settingNames.filter((name) => kindOfSetting(name) === 'path' && settings[name] !== undefined);
+  return { ...settings, ...Object.fromEntries(paths.map((name) => [name, change(String(settings[name]))])) };
+}
+
+/** With ~, the file also works for a colleague. */
+function fromHome(path: string): string {
+  const home = homeFolder();
+  return home !== undefined && path.startsWith(home + sep) ? `~/${relative(home, path)}` : path;
+}
+
+function fieldsOf({ addresses, settings }: Profile): object {
+  return { addresses: addresses.map(formatAddress), ...settingsIn(settings) };
+}
+
+async function add(profile: Profile, replace: boolean, session: Session): Promise<void> {
+  const { name } = profile;
+  await changeProfiles((document, profiles) => {
+    if (!replace && profiles.some((other) => other.name === name))
+      throw new TribError('usage', `The profile "${name}" exists already. To overwrite it, add --replace.`);
+    const fields = document.createNode(
+      fieldsOf({ ...profile, settings: withPaths(profile.settings, fromHome) }),
+    );
+    if (profiles.length > 0) document.setIn(['profiles', name], fields);
+    else if (document.has('profiles')) document.set('profiles', document.createNode({ [name]: fields }));
+    else document.contents = document.createNode({ profiles: { [name]: fields } });
+  });
+  if (session.mode !== 'human')
+    return writeJson(session, { ok: true, file: profileFile(), name, ...fieldsOf(profile) });
+  session.write(`${marked('done', `Saved @${name} in ${profileFile()}`, session)}\n`);
+  if (!session.isQuiet) session.write(`To try it: ${commandLine`trib check @${name}`}\n`);
+}
+
+async function remove(name: string, session: Session): Promise<void> {
+  await changeProfiles((document, profiles) => {
+    profileNamed(profiles, name);
+    // YAML reads a name of digits as a number.
+    if (!document.deleteIn(['profiles', name]) && !document.deleteIn(['profiles', Number(name)]))
+      throw new TribError('failed', `Cannot remove @${name}. Edit ${profileFile()} instead.`);
+  });
+  if (session.mode !== 'human') writeJson(session, { ok: true, file: profileFile(), name });
+  else session.write(`${marked('done', `Removed @${name}. Its cluster was not changed.`, session)}\n`);
+}
+
+/** With --quiet only the names, for completion. */
+function list(profiles: readonly Profile[], session: Session): void {
+  const rows = profiles.map(({ name, addresses, settings }) => [
+    `@${name}`,
+    addresses.map(formatAddress).join(','),
+    settings.user ?? '',
+    settings.tls ? 'yes' : 'no',
+  ]);
+  if (session.mode !== 'human') {
+    const all = profiles.map((profile) => ({ name: profile.name, ...fieldsOf(profile) }));
+    writeJson(session, { ok: true, file: profileFile(), profiles: all });
+  } else if (session.isQuiet) session.write(rows.map(([name]) => `${name}\n`).join(''));
+  else if (rows.length === 0)
+    session.write(`There are no profiles. To add one: ${commandLine`trib profile add NAME HOST:PORT`}\n`);
+  else session.write(`${tableLines({ head: ['profile', 'addresses', 'user', 'tls'], rows }).join('\n')}\n`);
+}
+
+function show(profile: Profile, session: Session): void {
+  const fields = { name: profile.name, ...fieldsOf(profile) };
+  if (session.mode !== 'human') writeJson(session, { ok: true, ...fields });
+  else
+    session.write(
+      Object.entries(fields)
+        .map(([name, value]) => `${name}: ${value}\n`)
+        .join(''),
+    );
+}
