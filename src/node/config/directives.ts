@@ -292,7 +292,6 @@ export function directiveTable(): readonly Directive[] {
     row('cluster-ping-interval', numeric('integer', 0, 0, LONG_MAX), {
       since: 'valkey-8.0.0',
       hidden: true,
-      noEffect: true,
     }),
     row('cluster-port', numeric('integer', 0, 0, 65535), { immutable: true }),
     row('cluster-announce-ip', text('', { emptyIsNone: true })),

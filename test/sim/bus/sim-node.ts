@@ -77,6 +77,7 @@ export class SimNode {
       replicaValidityFactor: 10,
       replicationPingMs: 10_000,
       linkSendBufferLimitBytes: 0,
+      pingIntervalMs: 0,
       ...settings,
     };
     const { clock, random } = simulation;

@@ -17,6 +17,8 @@ import type { BusLink, LinkHandle } from './link.ts';
 /** Directives of redis.conf that the bus reads; they may change at any time. */
 export interface BusSettings {
   readonly nodeTimeoutMs: number;
+  /** Time from a PONG to the next PING. 0: half the node timeout. */
+  readonly pingIntervalMs: number;
   /** The announced port: the real one unless cluster-announce-port, -tls-port or -bus-port is set. */
   readonly port: number;
   /** Port without TLS in a cluster that uses TLS; 0 if none. */

@@ -85,7 +85,8 @@ function watch(core: BusCore, node: ClusterNode): boolean {
     // Only the connection may be dead: the next tick opens a new one.
     node.link.close();
   }
-  if (node.link !== undefined && node.pingSentMs === 0 && nowMs - node.pongReceivedMs > halfMs) {
+  const intervalMs = core.settings.pingIntervalMs || halfMs;
+  if (node.link !== undefined && node.pingSentMs === 0 && nowMs - node.pongReceivedMs > intervalMs) {
     sendPing(core, node.link, 'ping');
     return false;
   }

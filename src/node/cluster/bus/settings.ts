@@ -32,6 +32,9 @@ export function settingsOf(parts: ClusteredNode): BusSettings {
     get nodeTimeoutMs() {
       return config.number('cluster-node-timeout');
     },
+    get pingIntervalMs() {
+      return config.number('cluster-ping-interval');
+    },
     get port() {
       return announcedPorts(parts).port;
     },
