@@ -1,6 +1,7 @@
 /** State that connections, the link to the master and scripts share as clients. Source: server.h struct client. */
 
 import type { RespVersion } from '../../protocol/resp/encode.ts';
+import type { Encoded } from '../../protocol/resp/reply-writer.ts';
 import type { QueuedCall, Session, SimulatedFaults } from '../commands/dispatch/session.ts';
 import type { Command } from '../commands/table/table.ts';
 import type { Database } from '../keyspace/database.ts';
@@ -104,7 +105,7 @@ export abstract class Client implements Session {
   push(message: string): void {
     this.write(message);
   }
-  abstract resume(reply: string): void;
+  abstract resume(reply: Encoded): void;
   abstract retry(): void;
   /** Closes the connection immediately. */
   abstract destroy(): void;

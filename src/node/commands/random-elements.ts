@@ -51,20 +51,24 @@ export function parseCountAndOption(
 
 /**
  * Chooses up to `count` distinct elements or, if it is negative, exactly -count elements with repetitions. Returns
- * an error reply if there are too many.
+ * an error reply if there are too many. Consume the result before the next change.
  */
-export function chooseElements<T>(choices: Choices<T>, count: number, random: Random): T[] | string {
+export function chooseElements<T>(choices: Choices<T>, count: number, random: Random): Iterable<T> | string {
   if (count >= 0) return chooseDistinct(choices, count, random);
   if (-count > MAX_REPEATED) return OUT_OF_RANGE;
-  return Array.from({ length: -count }, () => choices.pick());
+  return repeated(choices, -count);
 }
 
-function chooseDistinct<T>(choices: Choices<T>, count: number, random: Random): T[] {
-  if (count >= choices.size) return [...choices.all()];
+function* repeated<T>(choices: Choices<T>, count: number): Iterable<T> {
+  for (let left = count; left > 0; left--) yield choices.pick();
+}
+
+function chooseDistinct<T>(choices: Choices<T>, count: number, random: Random): Iterable<T> {
+  if (count >= choices.size) return choices.all();
   if (count * SHUFFLE_SHARE > choices.size) return shuffled([...choices.all()], count, random);
   const chosen = new Set<T>();
   while (chosen.size < count) chosen.add(choices.pick());
-  return [...chosen];
+  return chosen;
 }
 
 /** The first `count` elements of a Fisher-Yates shuffle. */

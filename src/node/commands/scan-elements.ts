@@ -1,5 +1,6 @@
 /** HSCAN, SSCAN and ZSCAN. Source: Redis db.c scanGenericCommand. */
 import { array, bulk } from '../../protocol/resp/encode.ts';
+import { ReplyWriter, tuple } from '../../protocol/resp/reply-writer.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import type { TypeRow } from '../keyspace/types/row.ts';
 import type { Collection } from '../keyspace/value.ts';
@@ -33,15 +34,15 @@ export function scanElements<V extends Scannable>(
   if (typeof options === 'string') return options;
   const { count, pattern, withoutValues } = options;
   let visited = 0;
-  const items: string[] = [];
+  const items = new ReplyWriter();
   const visit = (element: string, companion?: string): void => {
     visited++;
     if (pattern !== undefined && !globMatches(pattern, element)) return;
-    items.push(bulk(element));
-    if (companion !== undefined && !withoutValues) items.push(bulk(show(companion)));
+    items.add(bulk(element));
+    if (companion !== undefined && !withoutValues) items.add(bulk(show(companion)));
   };
   let steps = count * STEPS_PER_ELEMENT;
   do cursor = value.scan(cursor, visit);
   while (cursor !== 0 && steps-- > 0 && visited < count);
-  return array([bulk(String(cursor)), array(items)]);
+  return tuple(bulk(String(cursor)), items.array());
 }

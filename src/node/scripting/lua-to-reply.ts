@@ -3,18 +3,16 @@
  * Source: Redis script_lua.c luaReplyToRedisReply, luaExtractErrorInformation, luaCallFunction.
  */
 import {
-  array,
   boolean,
   bulk,
   error,
   integer,
-  map,
   nullBulk,
   type RespVersion,
-  set,
   simple,
   verbatim,
 } from '../../protocol/resp/encode.ts';
+import { type Encoded, ReplyWriter } from '../../protocol/resp/reply-writer.ts';
 import type { LuaVm } from './lua/vm.ts';
 import { type LuaThread, luaType } from './lua/wasm.ts';
 
@@ -38,7 +36,7 @@ function errorReply(text: string): string {
 }
 
 export interface Result {
-  readonly reply: string;
+  readonly reply: Encoded;
   /** True for a command's error that errorstats already include. */
   readonly counted: boolean;
 }
@@ -46,7 +44,7 @@ export interface Result {
 /** A table that is being converted. Lua's stack holds the table and, for maps and sets, the inner table. */
 interface Open {
   readonly kind: 'array' | 'map' | 'set';
-  readonly items: string[];
+  readonly items: ReplyWriter;
 }
 
 export class ResultReader {
@@ -68,7 +66,7 @@ export class ResultReader {
   /** Pops a value and converts it. Iterative: Lua's stack allows deeper tables than JavaScript's. */
   take(L: LuaThread): Result {
     const open: Open[] = [];
-    let reply = this.#enter(L, open);
+    let reply: Encoded | undefined = this.#enter(L, open);
     for (;;) {
       if (reply === undefined) {
         reply = this.#enter(L, open);
@@ -76,13 +74,13 @@ export class ResultReader {
       }
       const table = open.at(-1);
       if (table === undefined) return { reply, counted: this.#counted };
-      table.items.push(reply);
+      table.items.add(reply);
       reply = this.#next(L, table) ? undefined : this.#close(L, open);
     }
   }
 
   /** Pops a value and returns its reply, or undefined if it is a table whose elements follow. */
-  #enter(L: LuaThread, open: Open[]): string | undefined {
+  #enter(L: LuaThread, open: Open[]): Encoded | undefined {
     const { api } = this.#vm;
     if (api.lua_checkstack(L, 4) === 0) {
       api.lua_settop(L, -2);
@@ -93,7 +91,7 @@ export class ResultReader {
       api.lua_settop(L, -2);
       return reply;
     }
-    const table: Open = { kind: this.#openTable(L), items: [] };
+    const table: Open = { kind: this.#openTable(L), items: new ReplyWriter() };
     open.push(table);
     return this.#next(L, table) ? undefined : this.#close(L, open);
   }
@@ -178,13 +176,13 @@ export class ResultReader {
   #next(L: LuaThread, { kind, items }: Open): boolean {
     const { api } = this.#vm;
     if (kind === 'array') {
-      api.lua_rawgeti(L, -1, items.length + 1);
+      api.lua_rawgeti(L, -1, items.count + 1);
       if (api.lua_type(L, -1) !== luaType.nil) return true;
       api.lua_settop(L, -2);
       return false;
     }
     // The value is already below the key.
-    if (kind === 'map' && items.length % 2 === 1) return true;
+    if (kind === 'map' && items.count % 2 === 1) return true;
     if (api.lua_next(L, -2) === 0) {
       api.lua_settop(L, -2);
       return false;
@@ -195,12 +193,12 @@ export class ResultReader {
   }
 
   /** Encodes the innermost table after its last element. */
-  #close(L: LuaThread, open: Open[]): string {
+  #close(L: LuaThread, open: Open[]): Encoded {
     const table = open.pop();
     this.#vm.api.lua_settop(L, -2);
     if (table === undefined) throw new Error('no table is open');
-    if (table.kind === 'map') return map(table.items, this.#resp);
-    return table.kind === 'set' ? set(table.items, this.#resp) : array(table.items);
+    if (table.kind === 'map') return table.items.map(this.#resp);
+    return table.kind === 'set' ? table.items.set(this.#resp) : table.items.array();
   }
 }
 

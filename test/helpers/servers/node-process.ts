@@ -15,8 +15,8 @@ export interface NodeProcess {
 }
 
 /** `argv` are command-line arguments. The caller must stop the process. */
-export function runNode(argv: readonly string[], stdin = ''): NodeProcess {
-  const child = spawn(process.execPath, [script, ...argv], { stdio: 'pipe' });
+export function runNode(argv: readonly string[], stdin = '', nodeFlags: readonly string[] = []): NodeProcess {
+  const child = spawn(process.execPath, [...nodeFlags, script, ...argv], { stdio: 'pipe' });
   child.stdin?.end(stdin);
   const running: NodeProcess = {
     child,

@@ -11,6 +11,7 @@ import type { Clock } from '../../../core/clock.ts';
 import { defer } from '../../../core/real-time.ts';
 import type { TextCache } from '../../../core/text-cache.ts';
 import { error } from '../../../protocol/resp/encode.ts';
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
 import { RequestParser } from '../../../protocol/resp/request-parser.ts';
 import { type Dispatcher, HELD } from '../../commands/dispatch/dispatcher.ts';
 import type { SlotUsage } from '../../commands/dispatch/slot-usage.ts';
@@ -75,7 +76,7 @@ export class Connection extends Client implements Reader {
   /** The request that is postponed until a key is ready or a pause ends. */
   #postponed: readonly string[] | undefined;
   /** A reply that arrived before its command returned BLOCKED. */
-  #earlyReply: string | undefined;
+  #earlyReply: Encoded | undefined;
   /** True if no more requests are read and the socket closes after the pending output. */
   #closing = false;
   #closed = false;
@@ -212,7 +213,7 @@ export class Connection extends Client implements Reader {
   #execute(argv: readonly string[]): void {
     if (this.replyMode === 'skip next') this.replyMode = 'skip';
     const reply = this.#host.dispatcher.execute(this, argv);
-    if (typeof reply === 'string') {
+    if (typeof reply !== 'symbol') {
       this.#answer(reply);
       if (reply.length >= this.#largeReplyBytes)
         logSize(this.#host, this.#host.largeCommands.reply, this, argv, reply.length);
@@ -242,7 +243,7 @@ export class Connection extends Client implements Reader {
   }
 
   /** Adds a reply, unless CLIENT REPLY suppresses it. */
-  #answer(reply: string): void {
+  #answer(reply: Encoded): void {
     const { slotUsage } = this.#host;
     if (slotUsage.enabled) {
       const bytes = this.replyMode === 'on' ? reply.length : 0;
@@ -268,7 +269,7 @@ export class Connection extends Client implements Reader {
     this.destroy();
   }
 
-  resume(reply: string): void {
+  resume(reply: Encoded): void {
     if (this.#closed) return;
     if (!this.#blocked) {
       if (this.#running) this.#earlyReply = reply;

@@ -4,6 +4,7 @@
  * Source: Redis networking.c.
  */
 import type { Socket } from 'node:net';
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
 import { logOutputLimit } from './closing-log.ts';
 import type { Connection, ConnectionHost } from './connection.ts';
 import type { Sender } from './outbox.ts';
@@ -18,6 +19,9 @@ export class Output implements Sender {
   readonly #host: ConnectionHost;
   readonly #socket: Socket;
   readonly #client: Connection;
+  /** Output that precedes `#gathered`. It is in buffers, because long output could fill the JavaScript heap. */
+  #parts: Buffer[] = [];
+  #partBytes = 0;
   #gathered = '';
   #sendPlanned = false;
 
@@ -28,19 +32,29 @@ export class Output implements Sender {
   }
 
   get gatheredBytes(): number {
-    return this.#gathered.length;
+    return this.#partBytes + this.#gathered.length;
   }
 
   get pendingBytes(): number {
-    return this.#gathered.length + this.#socket.writableLength;
+    return this.gatheredBytes + this.#socket.writableLength;
   }
 
   /** Adds the reply of a request. With a hard limit it stays: the limit applies to the output of a whole turn. */
-  reply(text: string): void {
-    this.#gathered += text;
-    if (this.#gathered.length <= flushChars) return;
-    if (this.#host.limits.hasHard(this.#client)) this.#checkLimits();
-    else this.flush();
+  reply(reply: Encoded): void {
+    if (typeof reply === 'string') {
+      this.#gathered += reply;
+      if (this.gatheredBytes <= flushChars) return;
+    } else {
+      this.#moveGathered();
+      for (const part of reply.parts) this.#parts.push(part);
+      this.#partBytes += reply.length;
+    }
+    if (!this.#host.limits.hasHard(this.#client)) {
+      this.flush();
+      return;
+    }
+    this.#checkLimits();
+    if (this.#gathered.length > flushChars) this.#moveGathered();
   }
 
   /** Adds a part of the running command's output. It is sent after the command. */
@@ -78,22 +92,46 @@ export class Output implements Sender {
   flush(): void {
     // This may close the connection or stop the node; no output is left then. It also sends the stream to the replicas, so
     // the output of a replica must not cause it: the stream may be the reason for this call.
-    if (this.#gathered !== '' && this.#client.kind !== 'replica') this.#host.beforeReplies();
+    if (this.gatheredBytes > 0 && this.#client.kind !== 'replica') this.#host.beforeReplies();
     // Check before writing: the socket might accept everything at once.
-    if (this.#gathered.length > freeChars) this.#checkLimits();
-    const text = this.#gathered;
-    if (text !== '') {
-      this.#gathered = '';
-      this.#count(text.length);
+    if (this.gatheredBytes > freeChars) this.#checkLimits();
+    if (this.gatheredBytes > 0) {
+      this.#count(this.gatheredBytes);
       this.#host.stats.writesProcessed++;
-      this.#socket.write(text, 'latin1');
+      this.#write();
       this.#client.recount();
       if (this.#socket.writableLength > 0) this.#checkLimits();
     }
     this.#client.flushed();
   }
 
+  #write(): void {
+    const socket = this.#socket;
+    const text = this.#gathered;
+    // A busy socket would queue the text on the heap.
+    if (this.#partBytes === 0 && (text.length <= freeChars || socket.writableLength === 0)) {
+      this.#gathered = '';
+      socket.write(text, 'latin1');
+      return;
+    }
+    this.#moveGathered();
+    const parts = this.#parts;
+    this.drop();
+    socket.cork();
+    for (const part of parts) socket.write(part);
+    socket.uncork();
+  }
+
+  #moveGathered(): void {
+    if (this.#gathered === '') return;
+    this.#parts.push(Buffer.from(this.#gathered, 'latin1'));
+    this.#partBytes += this.#gathered.length;
+    this.#gathered = '';
+  }
+
   drop(): void {
+    this.#parts = [];
+    this.#partBytes = 0;
     this.#gathered = '';
   }
 

@@ -1,6 +1,7 @@
 /** CLUSTER COUNTKEYSINSLOT, GETKEYSINSLOT and KEYSLOT. Source: Redis 7.0 cluster.c clusterCommand. */
 
-import { bulkArray, error, integer, OK } from '../../../protocol/resp/encode.ts';
+import { error, integer, OK } from '../../../protocol/resp/encode.ts';
+import { bulks } from '../../../protocol/resp/reply-writer.ts';
 import { keySlot, SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import { parseInteger } from '../../commands/table/arguments.ts';
 import { NOT_AN_INTEGER, SYNTAX_ERROR, unknownSubcommand } from '../../commands/table/errors.ts';
@@ -59,7 +60,7 @@ export const slotKeyRows: readonly CommandRow<Context>[] = [
       const count = parseInteger(argv[3] as string);
       if (slot === undefined || count === undefined) return NOT_AN_INTEGER;
       if (!isSlotNumber(slot) || count < 0) return error('ERR Invalid slot or number of keys');
-      return bulkArray(db.keysInSlot(slot, count));
+      return bulks(db.keysInSlot(slot, count)).array();
     },
   ),
   subcommand(

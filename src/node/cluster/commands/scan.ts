@@ -5,6 +5,7 @@
  * Source: Valkey 9.1 db.c clusterscanCommand.
  */
 import { array, bulk, error } from '../../../protocol/resp/encode.ts';
+import { arrayOf, tuple } from '../../../protocol/resp/reply-writer.ts';
 import { keySlot, SLOT_COUNT } from '../../../protocol/slots/key-slot.ts';
 import { globMatches } from '../../../protocol/text/glob.ts';
 import { parseScanOptions } from '../../commands/scan-arguments.ts';
@@ -78,7 +79,10 @@ function scan(context: Context, argv: readonly string[]): Reply {
   const next = position === 0 ? slotAfter(context, cursor.slot, only ?? slotOfPattern(pattern)) : cursor.slot;
   const nextCursor =
     next === undefined ? '0' : `${position === 0 ? '0' : fingerprint}-{${tagOf(next)}}-${position}`;
-  return array([bulk(nextCursor), array(found.map(({ key }) => bulk(key)))]);
+  return tuple(
+    bulk(nextCursor),
+    arrayOf(found, ({ key }) => bulk(key)),
+  );
 }
 
 /** One step of SCAN within a slot. Returns the next position, 0 at its end. */

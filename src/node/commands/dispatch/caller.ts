@@ -5,6 +5,7 @@
  */
 
 import { error, isError } from '../../../protocol/resp/encode.ts';
+import { type Encoded, ReplyTooLongError } from '../../../protocol/resp/reply-writer.ts';
 import type { Stats } from '../../config/stats.ts';
 import type { CommandNode, KeyTracking } from '../node.ts';
 import { BLOCKED, type Handler, type Reply } from '../table/row.ts';
@@ -49,6 +50,7 @@ export interface CallerDeps {
 const REPLY_TOO_LONG = error('ERR reply exceeds the maximum of 512 MB');
 
 function isTooLong(thrown: unknown): boolean {
+  if (thrown instanceof ReplyTooLongError) return true;
   if (!(thrown instanceof Error)) return false;
   return (
     thrown.message === 'Invalid string length' || ('code' in thrown && thrown.code === 'ERR_STRING_TOO_LONG')
@@ -256,7 +258,7 @@ export class Caller {
    * the client stays blocked.
    * Source: blocked.c serveClientsBlockedOnListKey, updateStatsOnUnblock.
    */
-  callWaiting(session: Session, command: Command, wait: KeyWait, key: string): string | undefined {
+  callWaiting(session: Session, command: Command, wait: KeyWait, key: string): Encoded | undefined {
     const context = this.#context;
     const { timer } = this;
     timer.settle();
@@ -269,7 +271,7 @@ export class Caller {
     context.nowMs = timer.unixMs();
     this.#depth++;
     this.#propagation.enter();
-    let reply: string | undefined;
+    let reply: Encoded | undefined;
     try {
       reply = wait.serve(key);
     } catch (thrown) {
@@ -281,7 +283,7 @@ export class Caller {
     this.#propagation.leave();
     context.client = outerClient;
     if (reply === undefined) return undefined;
-    if (isError(reply)) this.countLateFailure(session, command, reply);
+    if (typeof reply === 'string' && isError(reply)) this.countLateFailure(session, command, reply);
     const microseconds = timer.since(startedMs);
     if (session.blockedCall !== undefined) session.blockedCall.microseconds += microseconds;
     else command.stats.microseconds += microseconds;

@@ -5,6 +5,7 @@
  */
 
 import { error, nullArray, request } from '../../../protocol/resp/encode.ts';
+import { LongReply } from '../../../protocol/resp/reply-writer.ts';
 import type { CommandNode } from '../node.ts';
 import { keysOf } from '../table/keys.ts';
 import { BLOCKED, NO_REPLY, type Reply } from '../table/row.ts';
@@ -322,8 +323,9 @@ export class Dispatcher {
   callFromScript(session: Session, command: Command, argv: readonly string[], targets: WriteTargets): string {
     session.lastCommand = command;
     const reply = this.#caller.callFromScript(session, command, argv, targets);
+    if (typeof reply === 'string') return reply;
     // A handler that returns BLOCKED here has ignored `mayBlock`.
-    return typeof reply === 'string' ? reply : nullArray(session.resp);
+    return reply instanceof LongReply ? reply.toString() : nullArray(session.resp);
   }
 
   /** Counts a command that a script may not call. `command` is undefined if it is unknown. */

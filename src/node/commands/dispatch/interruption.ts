@@ -5,7 +5,8 @@
  * networking.c processInputBuffer (CLIENT_MASTER).
  */
 import { isError } from '../../../protocol/resp/encode.ts';
-import { BLOCKED, type Reply } from '../table/row.ts';
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
+import { BLOCKED, NO_REPLY, type Reply } from '../table/row.ts';
 import type { Caller } from './caller.ts';
 import type { Session } from './session.ts';
 
@@ -16,7 +17,7 @@ export interface SuspendedCall {
   /** Updates the time that the script sees, which is otherwise the time of its start. */
   updateTime(): void;
   /** Ends the script with this reply. `counted` is true if its error has already been counted. */
-  end(reply: string, counted: boolean): void;
+  end(reply: Encoded, counted: boolean): void;
 }
 
 export interface InterruptionDeps {
@@ -28,7 +29,7 @@ export interface InterruptionDeps {
 }
 
 /** Continues a transaction with the reply of the script that was suspended in it. */
-type RestOfTransaction = (reply: string) => Reply;
+type RestOfTransaction = (reply: Encoded) => Reply;
 
 export class Interruption {
   readonly #deps: InterruptionDeps;
@@ -50,7 +51,7 @@ export class Interruption {
       run,
       updateTime,
       end: (reply, counted) => {
-        if (isError(reply)) {
+        if (typeof reply === 'string' && isError(reply)) {
           command.stats.failedCalls++;
           if (!counted) caller.errors.count(client, command, reply);
         }
@@ -59,7 +60,7 @@ export class Interruption {
         leave();
         if (answer === BLOCKED) return;
         this.#deps.serveWaiting();
-        if (typeof answer === 'string') client.resume(answer);
+        if (answer !== NO_REPLY) client.resume(answer);
         this.#applyQueued();
       },
     };
@@ -70,7 +71,7 @@ export class Interruption {
     this.#rest = rest;
   }
 
-  #finishTransaction(reply: string, run: SuspendedCall['run']): Reply {
+  #finishTransaction(reply: Encoded, run: SuspendedCall['run']): Reply {
     const rest = this.#rest;
     this.#rest = undefined;
     let answer: Reply = reply;

@@ -5,6 +5,7 @@
  */
 
 import { afterLong, type Clock, type Timer } from '../../../core/clock.ts';
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
 import type { Database } from '../../keyspace/database.ts';
 import type { CollectionName } from '../../keyspace/value.ts';
 import type { ClusterRouting } from '../node.ts';
@@ -29,7 +30,7 @@ export interface KeyWait {
    * Called after the command, transaction or script that wrote a key. Returns the encoded reply, or undefined to
    * stay blocked. Runs as the command of the blocked client; `context.propagateAs` propagates its writes.
    */
-  serve(key: string): string | undefined;
+  serve(key: string): Encoded | undefined;
 }
 
 export interface KeyWaitersDeps {
@@ -39,7 +40,7 @@ export interface KeyWaitersDeps {
   /** True since Redis 7.2: SWAPDB keeps expired keys. */
   readonly keepsExpired: boolean;
   /** Calls `wait.serve` as part of the client's command, which affects context, propagation and statistics. */
-  call(client: Session, command: Command, wait: KeyWait, key: string): string | undefined;
+  call(client: Session, command: Command, wait: KeyWait, key: string): Encoded | undefined;
   /** Returns the error reply if the client may no longer run the command. */
   refusal(client: Session, command: Command, argv: readonly string[]): string | undefined;
   /** Counts the failure of a blocked command. */
@@ -176,7 +177,7 @@ export class KeyWaiters {
     this.#end(waiter, reply);
   }
 
-  #end(waiter: Waiter, reply: string): void {
+  #end(waiter: Waiter, reply: Encoded): void {
     this.#forget(waiter);
     waiter.client.resume(reply);
   }

@@ -3,6 +3,7 @@
  * Source: Redis server.h struct client.
  */
 import type { RespVersion } from '../../../protocol/resp/encode.ts';
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
 import type { Database } from '../../keyspace/database.ts';
 import type { AnyCommandRow } from '../table/row.ts';
 import type { Command, CommandStats } from '../table/table.ts';
@@ -77,7 +78,7 @@ export interface Session {
    */
   onUnblock: ((withError: boolean) => string) | undefined;
   /** Sends the reply of a command that returned BLOCKED, then continues with the client's next requests. */
-  resume(reply: string): void;
+  resume(reply: Encoded): void;
   /** Runs the delayed command again, then the next requests. Called when a hold or pause ends. */
   retry(): void;
   /** Closes the connection immediately. */

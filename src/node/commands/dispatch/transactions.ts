@@ -3,10 +3,11 @@
  * continues after it. watches.ts implements WATCH.
  * Source: Redis multi.c.
  */
-import { array, error, nullArray, QUEUED } from '../../../protocol/resp/encode.ts';
+import { error, nullArray, QUEUED } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { textBytes } from '../../keyspace/types/memory.ts';
 import type { CommandNode } from '../node.ts';
-import { BLOCKED, type Reply } from '../table/row.ts';
+import { BLOCKED, NO_REPLY, type Reply } from '../table/row.ts';
 import type { Command } from '../table/table.ts';
 import type { Caller } from './caller.ts';
 import type { Interruption } from './interruption.ts';
@@ -49,27 +50,27 @@ export class Transactions {
       return nullArray(client.resp);
     }
     watches.unwatch(client);
-    return this.#runQueue(client, queue, []);
+    return this.#runQueue(client, queue, new ReplyWriter());
   }
 
   /** Runs the queued commands that have no reply yet. */
-  #runQueue(client: Session, queue: readonly QueuedCall[], replies: string[]): Reply {
+  #runQueue(client: Session, queue: readonly QueuedCall[], replies: ReplyWriter): Reply {
     const { caller, interruption } = this.#deps;
-    while (replies.length < queue.length) {
-      const { row, argv } = queue[replies.length] as QueuedCall;
+    while (replies.count < queue.length) {
+      const { row, argv } = queue[replies.count] as QueuedCall;
       const reply = this.#refusal(client, row, argv) ?? caller.call(client, row, argv, false);
       if (reply === BLOCKED && interruption.active) {
         interruption.keepTransaction((late) => {
-          replies.push(late);
+          replies.add(late);
           return this.#runQueue(client, queue, replies);
         });
         return BLOCKED;
       }
       // A handler that returns BLOCKED here has ignored `mayBlock`.
-      replies.push(typeof reply === 'string' ? reply : reply === BLOCKED ? nullArray(client.resp) : '');
+      replies.add(reply === BLOCKED ? nullArray(client.resp) : reply === NO_REPLY ? '' : reply);
     }
     this.discard(client);
-    return array(replies);
+    return replies.array();
   }
 
   /** Checks the ACL again, because it may have changed since the command was queued. */

@@ -2,7 +2,8 @@
 import { BytesError, ByteWriter } from '../../../core/bytes.ts';
 import { isDumpIntact, readDump, writeDump } from '../../../protocol/rdb/dump.ts';
 import type { RdbSource } from '../../../protocol/rdb/objects.ts';
-import { bulk, error, nullBulk, OK } from '../../../protocol/resp/encode.ts';
+import { error, nullBulk, OK } from '../../../protocol/resp/encode.ts';
+import { bulkOfBytes } from '../../../protocol/resp/reply-writer.ts';
 import { expiringHashFormat } from '../../config/releases.ts';
 import { typeOf, valueFromRdb } from '../../keyspace/types/types.ts';
 import type { Value } from '../../keyspace/value.ts';
@@ -22,7 +23,7 @@ function dump(context: Context, argv: readonly string[]): Reply {
   const writer = new ByteWriter(payloadBytes(source) + FOOTER_AND_HEADER_BYTES);
   const { config } = context.node;
   writeDump(writer, source, config.flag('rdbcompression'), expiringHashFormat(config));
-  return bulk(writer.bytes().latin1Slice());
+  return bulkOfBytes(writer.bytes());
 }
 
 /** Estimates the size of a collection. */

@@ -3,7 +3,8 @@
  * Source: Redis db.c keysCommand, scanGenericCommand, randomkeyCommand, typeCommand.
  */
 
-import { array, bulk, bulkArray, bulkOrNull, error, simple } from '../../../protocol/resp/encode.ts';
+import { bulk, bulkOrNull, error, simple } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter, tuple } from '../../../protocol/resp/reply-writer.ts';
 import { globMatches } from '../../../protocol/text/glob.ts';
 import type { Entry } from '../../keyspace/entry.ts';
 import { typeOf, typeRows } from '../../keyspace/types/types.ts';
@@ -16,12 +17,12 @@ const BUCKETS_PER_ELEMENT = 10;
 
 function keysMatching(context: Context, argv: readonly string[]): Reply {
   const pattern = argv[1] as string;
-  const found: string[] = [];
+  const found = new ReplyWriter();
   for (const entry of context.db.entries()) {
     const matches = pattern === '*' || globMatches(pattern, entry.key);
-    if (matches && !context.db.isExpired(entry)) found.push(entry.key);
+    if (matches && !context.db.isExpired(entry)) found.add(bulk(entry.key));
   }
-  return bulkArray(found);
+  return found.array();
 }
 
 /** Name of the type as in the reply of TYPE; "none" if the key does not exist. */
@@ -50,7 +51,7 @@ function scan(context: Context, argv: readonly string[]): Reply {
   let buckets = count * BUCKETS_PER_ELEMENT;
   do cursor = db.scan(cursor, visit);
   while (cursor !== 0 && buckets-- > 0 && visited.length < count);
-  const found: string[] = [];
+  const found = new ReplyWriter();
   // In Redis, the check of the type deletes expired keys.
   const typeNameOf = context.node.commands.answersAs('valkey-8.0.0')
     ? ({ value }: Entry) => typeOf(value).name
@@ -58,9 +59,9 @@ function scan(context: Context, argv: readonly string[]): Reply {
   for (const entry of visited) {
     if (pattern !== undefined && !globMatches(pattern, entry.key)) continue;
     if (type !== undefined && typeNameOf(entry) !== type) continue;
-    if (!db.expireIfNeeded(entry)) found.push(bulk(entry.key));
+    if (!db.expireIfNeeded(entry)) found.add(bulk(entry.key));
   }
-  return array([bulk(String(cursor)), array(found)]);
+  return tuple(bulk(String(cursor)), found.array());
 }
 
 export const scanRows: readonly CommandRow[] = [

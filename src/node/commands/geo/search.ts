@@ -3,10 +3,11 @@
  * Source: Redis geo.c georadiusGeneric.
  */
 import { array, bulk, EMPTY_ARRAY, integer } from '../../../protocol/resp/encode.ts';
-import { type Point, pointOf, scoresOf } from '../../keyspace/types/zset/geo/cell.ts';
+import { arrayOf, type Encoded } from '../../../protocol/resp/reply-writer.ts';
+import { pointOf, scoresOf } from '../../keyspace/types/zset/geo/cell.ts';
 import { cellsOf, distanceWithin, type Shape } from '../../keyspace/types/zset/geo/shape.ts';
 import { sortedSetType } from '../../keyspace/types/zset/row.ts';
-import type { SortedSet } from '../../keyspace/types/zset/sorted-set.ts';
+import type { ScoredMember, SortedSet } from '../../keyspace/types/zset/sorted-set.ts';
 import { collectionToRead } from '../collection.ts';
 import type { Context } from '../dispatch/context.ts';
 import { INT64_MIN } from '../table/arguments.ts';
@@ -16,9 +17,7 @@ import { distanceReply, pointReply } from './arguments.ts';
 import { parseSearch, type SearchForm, type SearchOptions } from './options.ts';
 
 interface Found {
-  readonly member: string;
-  readonly score: number;
-  readonly point: Point;
+  readonly member: ScoredMember;
   readonly meters: number;
 }
 
@@ -29,11 +28,10 @@ function membersWithin(set: SortedSet, shape: Shape, limit: number): Found[] {
     const [from, to] = scoresOf(cell);
     const start = set.countBefore((score) => score < from);
     const end = set.countBefore((score) => score < to);
-    for (const { key, score } of set.slice(start, end - start)) {
-      const point = pointOf(score);
-      const meters = distanceWithin(shape, point);
+    for (const member of set.slice(start, end - start)) {
+      const meters = distanceWithin(shape, pointOf(member.score));
       if (meters === undefined) continue;
-      found.push({ member: key, score, point, meters });
+      found.push({ member, meters });
       if (found.length === limit) return found;
     }
   }
@@ -60,18 +58,16 @@ function foundReply(
   options: SearchOptions,
   unitMeters: number,
   all: readonly Found[],
-): string {
+): Encoded {
   const { distances, hashes, points } = options;
-  if (!distances && !hashes && !points) return array(all.map(({ member }) => bulk(member)));
-  return array(
-    all.map(({ member, score, point, meters }) => {
-      const items = [bulk(member)];
-      if (distances) items.push(distanceReply(meters / unitMeters));
-      if (hashes) items.push(hashReply(score));
-      if (points) items.push(pointReply(point, context));
-      return array(items);
-    }),
-  );
+  if (!distances && !hashes && !points) return arrayOf(all, ({ member }) => bulk(member.key));
+  return arrayOf(all, ({ member: { key, score }, meters }) => {
+    const items = [bulk(key)];
+    if (distances) items.push(distanceReply(meters / unitMeters));
+    if (hashes) items.push(hashReply(score));
+    if (points) items.push(pointReply(pointOf(score), context));
+    return array(items);
+  });
 }
 
 function search(context: Context, argv: readonly string[], form: SearchForm): Reply {
@@ -88,8 +84,8 @@ function search(context: Context, argv: readonly string[], form: SearchForm): Re
   const unitMeters = extent?.unitMeters ?? 1;
   if (storeKey === undefined)
     return found.length === 0 ? EMPTY_ARRAY : foundReply(context, options, unitMeters, found);
-  const members = found.map(({ member, score, meters }) => ({
-    key: member,
+  const members = found.map(({ member: { key, score }, meters }) => ({
+    key,
     score: options.storeDistances ? meters / unitMeters : score,
   }));
   const event = form.center === 'options' ? 'geosearchstore' : 'georadiusstore';

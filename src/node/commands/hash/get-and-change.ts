@@ -1,5 +1,6 @@
 /** HGETEX and HGETDEL. Source: Redis 8 and Valkey 9 t_hash.c hgetexCommand, hgetdelCommand. */
-import { array, bulkOrNull } from '../../../protocol/resp/encode.ts';
+import { bulkOrNull } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import type { Hash } from '../../keyspace/types/hash/hash.ts';
 import { hashType } from '../../keyspace/types/hash/row.ts';
 import { collectionToChange, settleCollection } from '../collection.ts';
@@ -62,14 +63,15 @@ function hgetex(context: Context, argv: readonly string[]): Reply {
   const { timeMs, fields } = request;
   const past = timeMs !== undefined && isPast(context, timeMs);
   const existing = new Set<string>();
-  const values = fields.map((field) => {
+  const values = new ReplyWriter();
+  for (const field of fields) {
     // A time in the past has already deleted the field.
     const value = past && existing.has(field) ? undefined : hash?.get(field);
     if (value !== undefined) existing.add(field);
-    return bulkOrNull(value, context.resp);
-  });
+    values.add(bulkOrNull(value, context.resp));
+  }
   if (hash !== undefined) changeExpiry(context, key, hash, [...existing], request, past);
-  return array(values);
+  return values.array();
 }
 
 function changeExpiry(
@@ -104,17 +106,18 @@ function hgetdel(context: Context, argv: readonly string[]): Reply {
   const hash = collectionToChange(context, key, hashType);
   if (typeof hash === 'string') return hash;
   const deleted: string[] = [];
-  const values = argv.slice(first).map((field) => {
+  const values = new ReplyWriter();
+  for (const field of argv.slice(first)) {
     const value = hash?.get(field);
     if (hash?.delete(field)) deleted.push(field);
-    return bulkOrNull(value, context.resp);
-  });
+    values.add(bulkOrNull(value, context.resp));
+  }
   if (hash !== undefined && deleted.length > 0) {
     context.propagateAs(['HDEL', key, ...deleted]);
     context.db.notify('h', 'hdel', key);
     settleCollection(context, key, hash, deleted.length);
   }
-  return array(values);
+  return values.array();
 }
 
 const common = {

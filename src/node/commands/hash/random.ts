@@ -1,5 +1,6 @@
 /** HRANDFIELD. Source: Redis t_hash.c hrandfieldCommand. */
-import { array, bulk, bulkArray, EMPTY_ARRAY, nullBulk } from '../../../protocol/resp/encode.ts';
+import { bulk, EMPTY_ARRAY, nullBulk } from '../../../protocol/resp/encode.ts';
+import { arrayOf, bulks, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { hashType } from '../../keyspace/types/hash/row.ts';
 import { collectionToRead } from '../collection.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -26,9 +27,15 @@ function randomFields(context: Context, argv: readonly string[]): Reply {
   const choices = { size: hash.visibleSize, all: () => hash.fields(), pick: hash.fieldSampler(random) };
   const chosen = chooseElements(choices, request.count, random);
   if (typeof chosen === 'string') return chosen;
-  if (!request.withValues) return bulkArray(chosen);
-  const pair = (field: string): string[] => [bulk(field), bulk(hash.get(field) ?? '')];
-  return array(context.resp === 2 ? chosen.flatMap(pair) : chosen.map((field) => array(pair(field))));
+  if (!request.withValues) return bulks(chosen).array();
+  const valueReply = (field: string): string => bulk(hash.get(field) ?? '');
+  if (context.resp === 3) return arrayOf(chosen, (field) => `*2\r\n${bulk(field)}${valueReply(field)}`);
+  const items = new ReplyWriter();
+  for (const field of chosen) {
+    items.add(bulk(field));
+    items.add(valueReply(field));
+  }
+  return items.array();
 }
 
 export const randomRows: readonly CommandRow[] = [

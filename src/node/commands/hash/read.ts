@@ -1,15 +1,6 @@
 /** Commands that read a hash. Source: Redis t_hash.c. */
-import {
-  array,
-  bulk,
-  bulkArray,
-  bulkOrNull,
-  EMPTY_ARRAY,
-  integer,
-  map,
-  ONE,
-  ZERO,
-} from '../../../protocol/resp/encode.ts';
+import { bulk, bulkOrNull, EMPTY_ARRAY, integer, ONE, ZERO } from '../../../protocol/resp/encode.ts';
+import { arrayOf, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import type { Hash } from '../../keyspace/types/hash/hash.ts';
 import { hashType } from '../../keyspace/types/hash/row.ts';
 import { collectionToRead } from '../collection.ts';
@@ -30,15 +21,18 @@ function hget(context: Context, argv: readonly string[]): Reply {
 function hmget(context: Context, argv: readonly string[]): Reply {
   const hash = hashToRead(context, argv);
   if (typeof hash === 'string') return hash;
-  return array(argv.slice(2).map((field) => bulkOrNull(hash?.get(field), context.resp)));
+  return arrayOf(argv.slice(2), (field) => bulkOrNull(hash?.get(field), context.resp));
 }
 
 function hgetall(context: Context, argv: readonly string[]): Reply {
   const hash = hashToRead(context, argv);
   if (typeof hash === 'string') return hash;
-  const items: string[] = [];
-  for (const [field, value] of hash?.entries() ?? []) items.push(bulk(field), bulk(value));
-  return map(items, context.resp);
+  const items = new ReplyWriter();
+  for (const [field, value] of hash?.entries() ?? []) {
+    items.add(bulk(field));
+    items.add(bulk(value));
+  }
+  return items.map(context.resp);
 }
 
 /** Replies with all fields (0) or all values (1). */
@@ -46,7 +40,7 @@ function column(context: Context, argv: readonly string[], index: 0 | 1): Reply 
   const hash = hashToRead(context, argv);
   if (hash === undefined) return EMPTY_ARRAY;
   if (typeof hash === 'string') return hash;
-  return bulkArray(Array.from(hash.entries(), (entry) => entry[index]));
+  return arrayOf(hash.entries(), (entry) => bulk(entry[index]));
 }
 
 function hlen(context: Context, argv: readonly string[]): Reply {

@@ -2,7 +2,8 @@
  * Pops, pushes and moves at the ends of lists, with notifications and propagation.
  * Source: Redis t_list.c getListPositionFromObjectOrReply, listElementsRemoved, lmoveGenericCommand.
  */
-import { bulk, bulkArray } from '../../../protocol/resp/encode.ts';
+import { bulk } from '../../../protocol/resp/encode.ts';
+import { type Encoded, ReplyWriter, tuple } from '../../../protocol/resp/reply-writer.ts';
 import { List } from '../../keyspace/types/list/list.ts';
 import { listType } from '../../keyspace/types/list/row.ts';
 import { collectionToChange, collectionToFill, settleCollection } from '../collection.ts';
@@ -24,24 +25,25 @@ export function settlePop(context: Context, key: string, list: List, end: End, c
   settleCollection(context, key, list, count);
 }
 
-/** Pops up to `count` elements. */
-export function popMany(context: Context, key: string, list: List, end: End, count: number): string[] {
+/** Pops up to `count` elements, and returns them encoded. */
+export function popMany(context: Context, key: string, list: List, end: End, count: number): ReplyWriter {
   const { size } = list;
   const taken = Math.min(count, size);
   const start = end === 'LEFT' ? 0 : size - taken;
-  const elements = list.slice(start, taken);
+  const elements = new ReplyWriter();
+  list.visit(start, taken, end === 'RIGHT', (element) => elements.add(bulk(element)));
   list.removeRange(start, taken);
   settlePop(context, key, list, end, taken);
-  return end === 'LEFT' ? elements : elements.reverse();
+  return elements;
 }
 
 /** LMPOP for one key. Returns undefined if it does not exist. Propagates LPOP or RPOP. */
-export function popWithKey(context: Context, key: string, end: End, count: number): string | undefined {
+export function popWithKey(context: Context, key: string, end: End, count: number): Encoded | undefined {
   const list = collectionToChange(context, key, listType);
   if (list === undefined || typeof list === 'string') return list;
   const elements = popMany(context, key, list, end, count);
-  context.propagateAs([end === 'LEFT' ? 'LPOP' : 'RPOP', key, String(elements.length)]);
-  return `*2\r\n${bulk(key)}${bulkArray(elements)}`;
+  context.propagateAs([end === 'LEFT' ? 'LPOP' : 'RPOP', key, String(elements.count)]);
+  return tuple(bulk(key), elements.array());
 }
 
 /** Moves one element. Returns undefined if the source does not exist. Does not propagate. */

@@ -1,5 +1,5 @@
 /** LPOP, RPOP and LMPOP. Source: Redis t_list.c popGenericCommand, mpopGenericCommand. */
-import { bulk, bulkArray, EMPTY_ARRAY, nullArray, nullBulk } from '../../../protocol/resp/encode.ts';
+import { bulk, EMPTY_ARRAY, nullArray, nullBulk } from '../../../protocol/resp/encode.ts';
 import { listType } from '../../keyspace/types/list/row.ts';
 import { collectionToChange } from '../collection.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -28,7 +28,7 @@ function popCount(context: Context, argv: readonly string[], end: End): Reply {
   const list = collectionToChange(context, key, listType);
   if (list === undefined) return nullArray(context.resp);
   if (typeof list === 'string') return list;
-  return count === 0 ? EMPTY_ARRAY : bulkArray(popMany(context, key, list, end, count));
+  return count === 0 ? EMPTY_ARRAY : popMany(context, key, list, end, count).array();
 }
 
 function popFromFirst(context: Context, argv: readonly string[]): Reply {

@@ -1,7 +1,6 @@
 /** LLEN, LRANGE, LINDEX and LPOS. Source: Redis t_list.c. */
 import {
-  array,
-  bulkArray,
+  bulk,
   bulkOrNull,
   EMPTY_ARRAY,
   error,
@@ -9,6 +8,7 @@ import {
   nullBulk,
   ZERO,
 } from '../../../protocol/resp/encode.ts';
+import { arrayOf, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import type { List } from '../../keyspace/types/list/list.ts';
 import { listType } from '../../keyspace/types/list/row.ts';
 import { collectionToRead } from '../collection.ts';
@@ -33,7 +33,9 @@ function lrange(context: Context, argv: readonly string[]): Reply {
   if (list === undefined) return EMPTY_ARRAY;
   if (typeof list === 'string') return list;
   const range = clampRange(start, stop, list.size);
-  return bulkArray(list.slice(range.start, range.count));
+  const elements = new ReplyWriter();
+  list.visit(range.start, range.count, false, (element) => elements.add(bulk(element)));
+  return elements.array();
 }
 
 function lindex(context: Context, argv: readonly string[]): Reply {
@@ -107,7 +109,7 @@ function lpos(context: Context, argv: readonly string[]): Reply {
   const list = collectionToRead(context, argv[1] as string, listType);
   if (typeof list === 'string') return list;
   const found = list === undefined ? [] : positions(list, argv[2] as string, options);
-  if (options.count !== undefined) return array(found.map((place) => integer(place)));
+  if (options.count !== undefined) return arrayOf(found, integer);
   return found[0] === undefined ? nullBulk(context.resp) : integer(found[0]);
 }
 

@@ -1,5 +1,6 @@
 /** Intersections, unions and differences of sets. Source: Redis t_set.c. */
-import { bulk, error, integer, set as setReply, ZERO } from '../../../protocol/resp/encode.ts';
+import { error, integer, ZERO } from '../../../protocol/resp/encode.ts';
+import { bulks } from '../../../protocol/resp/reply-writer.ts';
 import { setType } from '../../keyspace/types/set/row.ts';
 import { MemberSet } from '../../keyspace/types/set/set.ts';
 import { collectionToRead } from '../collection.ts';
@@ -63,7 +64,7 @@ function difference(context: Context, [first, ...others]: readonly Operand[]): I
 function reply(context: Context, argv: readonly string[], combine: Combine): Reply {
   const sets = operands(context, argv.slice(1));
   if (typeof sets === 'string') return sets;
-  return setReply(Array.from(combine(context, sets), bulk), context.resp);
+  return bulks(combine(context, sets)).set(context.resp);
 }
 
 /** Stores the result at argv[1], or deletes that key if the result is empty. */

@@ -1,5 +1,6 @@
 /** SPOP. Source: Redis t_set.c spopCommand, spopWithCountCommand. */
 import { bulk, nullBulk, set as setReply } from '../../../protocol/resp/encode.ts';
+import { bulks } from '../../../protocol/resp/reply-writer.ts';
 import { setType } from '../../keyspace/types/set/row.ts';
 import type { MemberSet } from '../../keyspace/types/set/set.ts';
 import { collectionToChange, settleCollection } from '../collection.ts';
@@ -36,7 +37,7 @@ function popSeveral(context: Context, key: string, countText: string): Reply {
   context.db.notify('s', 'spop', key);
   const popped = count < set.size ? popRandomMembers(context, key, set, count) : popAll(context, key, set);
   settleCollection(context, key, set, popped.length);
-  return setReply(popped.map(bulk), context.resp);
+  return bulks(popped).set(context.resp);
 }
 
 function popRandom({ node }: Context, set: MemberSet): string {

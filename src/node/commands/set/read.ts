@@ -1,15 +1,6 @@
 /** Commands that read one set. Source: Redis t_set.c. */
-import {
-  array,
-  bulk,
-  bulkArray,
-  EMPTY_ARRAY,
-  integer,
-  nullBulk,
-  ONE,
-  set,
-  ZERO,
-} from '../../../protocol/resp/encode.ts';
+import { array, bulk, EMPTY_ARRAY, integer, nullBulk, ONE, ZERO } from '../../../protocol/resp/encode.ts';
+import { bulks } from '../../../protocol/resp/reply-writer.ts';
 import { setType } from '../../keyspace/types/set/row.ts';
 import type { MemberSet } from '../../keyspace/types/set/set.ts';
 import { collectionToRead } from '../collection.ts';
@@ -26,7 +17,7 @@ const setToRead = (context: Context, argv: readonly string[]): MemberSet | strin
 function smembers(context: Context, argv: readonly string[]): Reply {
   const members = setToRead(context, argv);
   if (typeof members === 'string') return members;
-  return set(Array.from(members ?? [], bulk), context.resp);
+  return bulks(members ?? []).set(context.resp);
 }
 
 function sismember(context: Context, argv: readonly string[]): Reply {
@@ -57,7 +48,7 @@ function srandmember(context: Context, argv: readonly string[]): Reply {
   if (count === undefined) return bulk(members.random(random));
   const choices = { size: members.size, all: () => members, pick: () => members.random(random) };
   const chosen = chooseElements(choices, count, random);
-  return typeof chosen === 'string' ? chosen : bulkArray(chosen);
+  return typeof chosen === 'string' ? chosen : bulks(chosen).array();
 }
 
 const common = { categories: ['set'], group: 'set', since: '1.0.0' } as const satisfies Partial<CommandRow>;

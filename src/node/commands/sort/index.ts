@@ -1,5 +1,6 @@
 /** SORT and SORT_RO. Source: Redis sort.c sortCommandGeneric. */
-import { array, bulkOrNull, error, integer } from '../../../protocol/resp/encode.ts';
+import { bulkOrNull, error, integer } from '../../../protocol/resp/encode.ts';
+import { arrayOf } from '../../../protocol/resp/reply-writer.ts';
 import { slotOf } from '../../keyspace/slot-of.ts';
 import { List } from '../../keyspace/types/list/list.ts';
 import { listType } from '../../keyspace/types/list/row.ts';
@@ -11,7 +12,7 @@ import { WRONG_TYPE } from '../table/errors.ts';
 import { type CommandRow, type KeySpec, keys, type Reply } from '../table/row.ts';
 import { type PatternCheck, parseSortOptions, type SortOptions, sortKeys } from './options.ts';
 import { sortByNumbers, sortByTexts } from './order.ts';
-import { lookupOf } from './pattern.ts';
+import { type Lookup, lookupOf } from './pattern.ts';
 
 const NOT_NUMBERS = error("ERR One or more scores can't be converted into double");
 
@@ -60,10 +61,16 @@ function results(
   { db }: Context,
   { gets }: SortOptions,
   elements: readonly string[],
-): (string | undefined)[] {
-  if (gets.length === 0) return [...elements];
-  const lookups = gets.map((pattern) => lookupOf(db, pattern));
-  return elements.flatMap((element) => lookups.map((lookup) => lookup(element)));
+): Iterable<string | undefined> {
+  if (gets.length === 0) return elements;
+  return lookedUp(
+    elements,
+    gets.map((pattern) => lookupOf(db, pattern)),
+  );
+}
+
+function* lookedUp(elements: readonly string[], lookups: readonly Lookup[]): Iterable<string | undefined> {
+  for (const element of elements) for (const lookup of lookups) yield lookup(element);
 }
 
 /** Stores the result as a list, or deletes the key if the result is empty. */
@@ -112,9 +119,13 @@ function sort(context: Context, argv: readonly string[], readonly: boolean): Rep
   if (typeof elements === 'string') return elements;
   const sorted = inOrder(context, options, value, elements);
   if (sorted === undefined) return NOT_NUMBERS;
-  const found = results(context, options, sorted.slice(...limits(options, sorted.length)));
-  if (options.store !== undefined) return store(context, options.store, found);
-  return array(found.map((text) => bulkOrNull(text, context.resp)));
+  // In place, because a copy of a long list could fill the heap.
+  const [start, end] = limits(options, sorted.length);
+  sorted.length = end;
+  if (start > 0) sorted.copyWithin(0, start).length = end - start;
+  const found = results(context, options, sorted);
+  if (options.store !== undefined) return store(context, options.store, [...found]);
+  return arrayOf(found, (text) => bulkOrNull(text, context.resp));
 }
 
 /** Key spec for keys that depend on the data or on other arguments. */

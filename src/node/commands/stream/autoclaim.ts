@@ -2,7 +2,8 @@
  * XAUTOCLAIM: assigns entries that have been pending for a minimum time to another consumer, in batches.
  * Source: Redis t_stream.c xautoclaimCommand.
  */
-import { array, error } from '../../../protocol/resp/encode.ts';
+import { error } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter, tuple } from '../../../protocol/resp/reply-writer.ts';
 import { MIN_ID, nextId, type StreamId } from '../../../protocol/text/stream-id.ts';
 import type { Group } from '../../keyspace/types/stream/group.ts';
 import type { Stream } from '../../keyspace/types/stream/stream.ts';
@@ -60,27 +61,27 @@ function sweep(
   const key = argv[1] as string;
   const { nowMs } = context;
   consumerAttempts(context, key, group, argv[3] as string);
-  const claimed: string[] = [];
-  const gone: string[] = [];
+  const claimed = new ReplyWriter();
+  const gone = new ReplyWriter();
   let attempts = count * ATTEMPTS_FACTOR;
   let entry = group.pending.atOrAfter(start);
-  while (entry !== undefined && attempts-- > 0 && claimed.length + gone.length < count) {
+  while (entry !== undefined && attempts-- > 0 && claimed.count + gone.count < count) {
     const { id } = entry;
     const found = stream.find(id);
     if (found === undefined) {
       removeDeleted(context, key, group, entry);
-      gone.push(idReply(id));
+      gone.add(idReply(id));
     } else if (minIdleMs <= 0 || nowMs - entry.deliveredAtMs >= minIdleMs) {
       claimFor(context, key, group, entry, argv[3] as string);
       entry.deliveredAtMs = nowMs;
       if (!onlyIds) entry.deliveryCount++;
       propagateClaim(context, key, group, entry);
-      claimed.push(onlyIds ? idReply(id) : entryReply(found));
+      claimed.add(onlyIds ? idReply(id) : entryReply(found));
     }
     const next = nextId(id);
     entry = next && group.pending.atOrAfter(next);
   }
-  return `*3\r\n${idReply(entry?.id ?? MIN_ID)}${array(claimed)}${array(gone)}`;
+  return tuple(idReply(entry?.id ?? MIN_ID), claimed.array(), gone.array());
 }
 
 function xautoclaim(context: Context, argv: readonly string[]): Reply {

@@ -1,5 +1,6 @@
 /** XCLAIM: assigns pending entries to another consumer. Source: Redis t_stream.c xclaimCommand. */
-import { array, error } from '../../../protocol/resp/encode.ts';
+import { error } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { compareIds, MIN_ID, type StreamId } from '../../../protocol/text/stream-id.ts';
 import type { Group, PendingEntry } from '../../keyspace/types/stream/group.ts';
 import type { Stream } from '../../keyspace/types/stream/stream.ts';
@@ -116,9 +117,9 @@ function claimAll(
   stream: Stream,
   group: Group,
   options: ClaimOptions,
-): string[] {
+): ReplyWriter {
   const key = argv[1] as string;
-  const replies: string[] = [];
+  const replies = new ReplyWriter();
   for (const id of options.ids) {
     const found = stream.find(id);
     if (found === undefined) {
@@ -133,7 +134,7 @@ function claimAll(
     if (options.deliveryCount !== undefined) entry.deliveryCount = options.deliveryCount;
     else if (!options.onlyIds) entry.deliveryCount++;
     propagateClaim(context, key, group, entry);
-    replies.push(options.onlyIds ? idReply(id) : entryReply(found));
+    replies.add(options.onlyIds ? idReply(id) : entryReply(found));
   }
   return replies;
 }
@@ -157,7 +158,7 @@ function xclaim(context: Context, argv: readonly string[]): Reply {
     propagateGroupId(context, key, group);
     countWrites(context, 1);
   }
-  return array(replies);
+  return replies.array();
 }
 
 export const claimRow: CommandRow = {

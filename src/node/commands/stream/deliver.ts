@@ -2,7 +2,8 @@
  * Delivers entries to a consumer of a group: new ones, which become pending, or its pending ones.
  * Source: Redis t_stream.c streamReplyWithRange, streamReplyWithRangeFromConsumerPEL.
  */
-import { array } from '../../../protocol/resp/encode.ts';
+
+import { type Encoded, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { compareIds, type StreamId } from '../../../protocol/text/stream-id.ts';
 import type { Consumer, Group } from '../../keyspace/types/stream/group.ts';
 import type { Stream } from '../../keyspace/types/stream/stream.ts';
@@ -40,8 +41,8 @@ export function deliverNew(
   start: StreamId,
   count: number,
   noAck: boolean,
-): string {
-  const replies: string[] = [];
+): Encoded {
+  const replies = new ReplyWriter();
   let hasMoved = false;
   for (const entry of stream.entries(start)) {
     const { id } = entry;
@@ -49,15 +50,15 @@ export function deliverNew(
       stream.countRead(group, id);
       hasMoved = true;
     }
-    replies.push(entryReply(entry));
+    replies.add(entryReply(entry));
     if (!noAck) propagateClaim(context, key, group, group.deliver(id, consumer, context.nowMs));
-    if (replies.length === count) break;
+    if (replies.count === count) break;
   }
-  if (replies.length > 0 && !noAck) consumer.activeAtMs = context.nowMs;
+  if (replies.count > 0 && !noAck) consumer.activeAtMs = context.nowMs;
   // A claim includes the last ID, but not the number of entries that were read.
   if (hasMoved && (noAck || context.node.commands.has('7.4.0,valkey-8.0.0')))
     propagateGroupId(context, key, group);
-  return array(replies);
+  return replies.array();
 }
 
 /** Returns up to `count` pending entries of a consumer from `start` on; 0 means all. Counts as another delivery. */
@@ -67,17 +68,17 @@ export function deliverPending(
   consumer: Consumer,
   start: StreamId,
   count: number,
-): string {
-  const replies: string[] = [];
+): Encoded {
+  const replies = new ReplyWriter();
   for (const pending of consumer.pending.from(start)) {
     const entry = stream.find(pending.id);
-    if (entry === undefined) replies.push(deletedEntryReply(pending.id, context.resp));
+    if (entry === undefined) replies.add(deletedEntryReply(pending.id, context.resp));
     else {
-      replies.push(entryReply(entry));
+      replies.add(entryReply(entry));
       pending.deliveredAtMs = context.nowMs;
       pending.deliveryCount++;
     }
-    if (replies.length === count) break;
+    if (replies.count === count) break;
   }
-  return array(replies);
+  return replies.array();
 }

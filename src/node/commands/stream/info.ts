@@ -3,6 +3,7 @@
 import type { Int64 } from '../../../core/int64.ts';
 import { lagOf } from '../../../protocol/rdb/stream-counter.ts';
 import { array, bulk, integer, nullBulk, type RespVersion } from '../../../protocol/resp/encode.ts';
+import { arrayOf, type Encoded, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { byName, type Consumer, type Group, type PendingEntry } from '../../keyspace/types/stream/group.ts';
 import type { IdList } from '../../keyspace/types/stream/id-list.ts';
 import { streamType } from '../../keyspace/types/stream/row.ts';
@@ -11,7 +12,7 @@ import { collectionToRead } from '../collection.ts';
 import type { Context } from '../dispatch/context.ts';
 import { parseInteger } from '../table/arguments.ts';
 import { NO_SUCH_KEY, NOT_AN_INTEGER, unknownSubcommand } from '../table/errors.ts';
-import { fields } from '../table/fields.ts';
+import { fields, longFields } from '../table/fields.ts';
 import { helpReply } from '../table/help.ts';
 import { type CommandRow, keys, type Reply } from '../table/row.ts';
 import { noSuchGroup } from './lookup.ts';
@@ -74,26 +75,26 @@ function stream(context: Context, argv: readonly string[]): Reply {
         }
       : {
           entries: entriesReply(found.entries(), count),
-          groups: array(byName(groups.values()).map((group) => fullGroup(found, group, count, context))),
+          groups: arrayOf(byName(groups.values()), (group) => fullGroup(found, group, count, context)),
         };
-  return fields({ ...facts, ...rest }, resp);
+  return longFields({ ...facts, ...rest }, resp);
 }
 
 /** Up to `count` entries, 0 for all; with their consumers if `withConsumer` is true. */
-function pendingReply(pending: IdList<PendingEntry>, count: number, withConsumer: boolean): string {
-  const replies: string[] = [];
+function pendingReply(pending: IdList<PendingEntry>, count: number, withConsumer: boolean): Encoded {
+  const replies = new ReplyWriter();
   for (const { id, consumer, deliveredAtMs, deliveryCount } of pending) {
     const owner = withConsumer ? [bulk(consumer.name)] : [];
-    replies.push(array([idReply(id), ...owner, integer(deliveredAtMs), integer(deliveryCount)]));
-    if (replies.length === count) break;
+    replies.add(array([idReply(id), ...owner, integer(deliveredAtMs), integer(deliveryCount)]));
+    if (replies.count === count) break;
   }
-  return array(replies);
+  return replies.array();
 }
 
-function fullGroup(found: Stream, group: Group, count: number, context: Context): string {
+function fullGroup(found: Stream, group: Group, count: number, context: Context): Encoded {
   const { resp } = context;
   const consumers = byName(group.consumers.values());
-  return fields(
+  return longFields(
     {
       name: bulk(group.name),
       'last-delivered-id': idReply(group.lastId),
@@ -101,7 +102,7 @@ function fullGroup(found: Stream, group: Group, count: number, context: Context)
       lag: known(lagOf(found, group), resp),
       'pel-count': integer(group.pending.size),
       pending: pendingReply(group.pending, count, true),
-      consumers: array(consumers.map((consumer) => fullConsumer(consumer, count, context))),
+      consumers: arrayOf(consumers, (consumer) => fullConsumer(consumer, count, context)),
     },
     resp,
   );
@@ -111,8 +112,8 @@ function fullConsumer(
   { name, seenAtMs, activeAtMs, pending }: Consumer,
   count: number,
   { node, resp }: Context,
-): string {
-  return fields(
+): Encoded {
+  return longFields(
     {
       name: bulk(name),
       'seen-time': integer(seenAtMs),

@@ -8,6 +8,7 @@ import {
   nullBulk,
   ZERO,
 } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { compareIds, type StreamId } from '../../../protocol/text/stream-id.ts';
 import { byName, type Group } from '../../keyspace/types/stream/group.ts';
 import { streamType } from '../../keyspace/types/stream/row.ts';
@@ -81,18 +82,18 @@ function pendingIn({ nowMs }: Context, group: Group, range: PendingRange): Reply
   const { minIdleMs, start, end, count, consumer: name } = range;
   const consumer = name === undefined ? undefined : group.consumers.get(name);
   if (name !== undefined && consumer === undefined) return EMPTY_ARRAY;
-  const replies: string[] = [];
+  const replies = new ReplyWriter();
   for (const { id, consumer: owner, deliveredAtMs, deliveryCount } of (consumer ?? group).pending.from(
     start,
   )) {
-    if (replies.length >= count || compareIds(id, end) > 0) break;
+    if (replies.count >= count || compareIds(id, end) > 0) break;
     const idleMs = nowMs - deliveredAtMs;
     if (minIdleMs !== 0 && idleMs < minIdleMs) continue;
-    replies.push(
+    replies.add(
       `*4\r\n${idReply(id)}${bulk(owner.name)}${integer(Math.max(0, idleMs))}${integer(deliveryCount)}`,
     );
   }
-  return array(replies);
+  return replies.array();
 }
 
 function xpending(context: Context, argv: readonly string[]): Reply {

@@ -3,6 +3,7 @@
  * Source: Redis t_stream.c xreadCommand; blocked.c serveClientsBlockedOnStreamKey.
  */
 import { bulk, error, nullArray, type RespVersion } from '../../../protocol/resp/encode.ts';
+import { arrayOf, type Encoded, ReplyWriter, tuple } from '../../../protocol/resp/reply-writer.ts';
 import {
   compareIds,
   MAX_ID,
@@ -43,10 +44,17 @@ const WAITING_COUNT = 1000;
 const NEW = MAX_ID;
 
 /** Encodes the streams with their entries, which are already encoded. */
-function streamsReply(read: readonly (readonly [key: string, entries: string])[], resp: RespVersion): string {
-  const head = resp === 2 ? '*2\r\n' : '';
-  const items = read.map(([key, entries]) => `${head}${bulk(key)}${entries}`).join('');
-  return `${resp === 2 ? '*' : '%'}${read.length}\r\n${items}`;
+function streamsReply(
+  read: readonly (readonly [key: string, entries: Encoded])[],
+  resp: RespVersion,
+): Encoded {
+  if (resp === 2) return arrayOf(read, ([key, entries]) => tuple(bulk(key), entries));
+  const items = new ReplyWriter();
+  for (const [key, entries] of read) {
+    items.add(bulk(key));
+    items.add(entries);
+  }
+  return items.map(resp);
 }
 
 const noSuchGroupToRead = (key: string, { group }: Reader): string =>
@@ -111,7 +119,7 @@ function readGroup(
   group: Group,
   { count, reader }: GroupArguments,
   position: StreamId,
-): string | undefined {
+): Encoded | undefined {
   const isNew = compareIds(position, NEW) === 0;
   const start = isNew ? startAfter(stream, group.lastId) : nextId(position);
   if (start === undefined) {
@@ -132,7 +140,7 @@ function readKey(
   key: string,
   { count, reader }: ReadArguments,
   position: StreamId,
-): string | undefined {
+): Encoded | undefined {
   if (reader === undefined) {
     const stream = collectionToRead(context, key, streamType);
     if (stream === undefined || typeof stream === 'string') return undefined;
@@ -151,7 +159,7 @@ function serve(
   key: string,
   { count, reader }: ReadArguments,
   position: StreamId,
-): string | undefined {
+): Encoded | undefined {
   const stream = streamOf(context, context.db.peek(key));
   if (stream === undefined) return undefined;
   const group = reader && stream.groups.get(reader.group);
@@ -175,7 +183,7 @@ function read(context: Context, argv: readonly string[], hasGroup: boolean): Rep
   if (typeof positions === 'string') return positions;
   // Propagate only the resulting changes, not this command.
   context.preventPropagation();
-  const found: [string, string][] = [];
+  const found: [string, Encoded][] = [];
   for (const [index, key] of request.keys.entries()) {
     const entries = readKey(context, key, request, positions[index] as StreamId);
     if (entries !== undefined) found.push([key, entries]);

@@ -1,5 +1,6 @@
 /** Encodes IDs and entries. Source: Redis t_stream.c streamReplyWithRange, addReplyStreamID. */
-import { array, bulk, nullArray, type RespVersion } from '../../../protocol/resp/encode.ts';
+import { bulk, nullArray, type RespVersion } from '../../../protocol/resp/encode.ts';
+import { type Encoded, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { idText, type StreamId } from '../../../protocol/text/stream-id.ts';
 import type { StreamEntry } from '../../keyspace/types/stream/node.ts';
 
@@ -20,11 +21,11 @@ export function deletedEntryReply(id: StreamId, resp: RespVersion): string {
 }
 
 /** Up to `count` entries; 0 means all. */
-export function entriesReply(entries: Iterable<StreamEntry>, count: number): string {
-  const replies: string[] = [];
+export function entriesReply(entries: Iterable<StreamEntry>, count: number): Encoded {
+  const replies = new ReplyWriter();
   for (const entry of entries) {
-    replies.push(entryReply(entry));
-    if (replies.length === count) break;
+    replies.add(entryReply(entry));
+    if (replies.count === count) break;
   }
-  return array(replies);
+  return replies.array();
 }

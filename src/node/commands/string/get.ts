@@ -3,6 +3,7 @@
  * Source: Redis t_string.c getGenericCommand, getexCommand, getdelCommand, getrangeCommand, strlenCommand.
  */
 import { bulk, EMPTY_BULK, integer, nullBulk, ZERO } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { textOf } from '../../keyspace/types/string/byte-string.ts';
 import { isString } from '../../keyspace/types/string/string.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -66,12 +67,12 @@ function getdel(context: Context, argv: readonly string[]): Reply {
 
 function mget(context: Context, argv: readonly string[]): Reply {
   context.db.prefetch(argv.slice(1));
-  let reply = `*${argv.length - 1}\r\n`;
+  const values = new ReplyWriter();
   for (let i = 1; i < argv.length; i++) {
     const value = context.db.lookupRead(argv[i] as string)?.value;
-    reply += value !== undefined && isString(value) ? bulk(textOf(value)) : nullBulk(context.resp);
+    values.add(value !== undefined && isString(value) ? bulk(textOf(value)) : nullBulk(context.resp));
   }
-  return reply;
+  return values.array();
 }
 
 function strlen(context: Context, argv: readonly string[]): Reply {

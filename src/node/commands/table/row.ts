@@ -4,6 +4,7 @@
  * Source: Redis 7.0 src/commands/*.json, server.h struct redisCommand.
  */
 
+import type { Encoded } from '../../../protocol/resp/reply-writer.ts';
 import type { Since } from '../../config/releases.ts';
 import type { Context } from '../dispatch/context.ts';
 import type { ScriptCalls } from '../node.ts';
@@ -106,8 +107,8 @@ export const BLOCKED = Symbol('blocked');
 /** No reply: SUBSCRIBE has written its own, and REPLCONF ACK has none. */
 export const NO_REPLY = Symbol('no reply');
 
-/** An encoded reply (protocol/resp/encode.ts). */
-export type Reply = string | typeof BLOCKED | typeof NO_REPLY;
+/** An encoded reply (protocol/resp/encode.ts, reply-writer.ts). */
+export type Reply = Encoded | typeof BLOCKED | typeof NO_REPLY;
 
 /**
  * Runs one command. Handlers are synchronous, which makes commands atomic. `argv[0]` is the name as the client sent

@@ -5,7 +5,6 @@
 import {
   array,
   bulk,
-  bulkArray,
   double,
   EMPTY_ARRAY,
   error,
@@ -15,6 +14,7 @@ import {
   nullBulk,
   simple,
 } from '../../../protocol/resp/encode.ts';
+import { arrayOf } from '../../../protocol/resp/reply-writer.ts';
 import { formatShortest } from '../../../protocol/text/double.ts';
 import type { VectorElement } from '../../keyspace/types/vector-set/vector-set.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -80,7 +80,7 @@ function vrandmember(context: Context, argv: readonly string[]): Reply {
   if (count === undefined) return bulk(pick().key);
   const choices = { size: set.size, all: () => set.elements(), pick };
   const chosen = chooseElements(choices, count, node.random);
-  return typeof chosen === 'string' ? chosen : bulkArray(chosen.map(({ key }) => key));
+  return typeof chosen === 'string' ? chosen : arrayOf(chosen, ({ key }) => bulk(key));
 }
 
 export const inspectRows: readonly CommandRow[] = [

@@ -1,5 +1,6 @@
 /** VSIM. Source: Redis 8 modules/vector-sets vset.c VSIM_RedisCommand, VSIM_execute. */
-import { array, bulk, bulkOrNull, double, EMPTY_ARRAY, error, map } from '../../../protocol/resp/encode.ts';
+import { array, bulk, bulkOrNull, double, EMPTY_ARRAY, error } from '../../../protocol/resp/encode.ts';
+import { ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { formatShortest } from '../../../protocol/text/double.ts';
 import type { VectorSet } from '../../keyspace/types/vector-set/vector-set.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -137,14 +138,16 @@ type Found = ReturnType<VectorSet['search']>;
 function matchesReply({ resp }: Context, found: Found, options: Options): Reply {
   const { withScores, withAttributes } = options;
   const isNested = resp === 3 && withScores && withAttributes;
-  const items = found.flatMap(({ value, distance }) => {
+  const items = new ReplyWriter();
+  for (const { value, distance } of found) {
     const details = [
       ...(withScores ? [double(1 - distance / 2, resp, formatShortest)] : []),
       ...(withAttributes ? [bulkOrNull(value.attribute, resp)] : []),
     ];
-    return [bulk(value.key), ...(isNested ? [array(details)] : details)];
-  });
-  return resp === 3 && (withScores || withAttributes) ? map(items, resp) : array(items);
+    items.add(bulk(value.key));
+    for (const detail of isNested ? [array(details)] : details) items.add(detail);
+  }
+  return resp === 3 && (withScores || withAttributes) ? items.map(resp) : items.array();
 }
 
 export const similarRow: CommandRow = {

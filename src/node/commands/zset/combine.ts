@@ -5,7 +5,8 @@
 import { error, integer } from '../../../protocol/resp/encode.ts';
 import { setType } from '../../keyspace/types/set/row.ts';
 import { sortedSetType } from '../../keyspace/types/zset/row.ts';
-import { type ScoredMember, SortedSet } from '../../keyspace/types/zset/sorted-set.ts';
+import { inOrder } from '../../keyspace/types/zset/score-tree.ts';
+import type { ScoredMember } from '../../keyspace/types/zset/sorted-set.ts';
 import type { Value } from '../../keyspace/value.ts';
 import type { Context } from '../dispatch/context.ts';
 import { parseAtLeast, parseInteger } from '../table/arguments.ts';
@@ -114,8 +115,7 @@ function combine(context: Context, argv: readonly string[], form: Form): Reply {
   const members = resultOf(form, sources, options);
   if (form.countOnly) return integer(members.length);
   if (form.store) return integer(storeMembers(context, argv[1] as string, members, context.row.name));
-  const sorted = SortedSet.from(context.node, members, 'skiplist');
-  return membersReply(context, sorted.slice(0, sorted.size), options.withScores);
+  return membersReply(context, members.sort(inOrder), options.withScores);
 }
 
 const reading = {

@@ -3,6 +3,7 @@
  * Source: Redis t_zset.c genericZpopCommand, blockingGenericZpopCommand.
  */
 import { bulk, EMPTY_ARRAY, nullArray } from '../../../protocol/resp/encode.ts';
+import { type Encoded, tuple } from '../../../protocol/resp/reply-writer.ts';
 import { sortedSetType } from '../../keyspace/types/zset/row.ts';
 import type { ScoredMember, SortedSet } from '../../keyspace/types/zset/sorted-set.ts';
 import { collectionToChange, settleCollection } from '../collection.ts';
@@ -50,12 +51,12 @@ function zpop(context: Context, argv: readonly string[], end: End): Reply {
 }
 
 /** ZMPOP for one key. Returns undefined if it does not exist. Propagates ZPOPMIN or ZPOPMAX. */
-function popPairs(context: Context, key: string, end: End, count: number): string | undefined {
+function popPairs(context: Context, key: string, end: End, count: number): Encoded | undefined {
   const set = collectionToChange(context, key, sortedSetType);
   if (set === undefined || typeof set === 'string') return set;
   const popped = popMembers(context, key, set, end, count);
   context.propagateAs([`ZPOP${end}`, key, String(popped.length)]);
-  return `*2\r\n${bulk(key)}${pairsReply(context, popped)}`;
+  return tuple(bulk(key), pairsReply(context, popped));
 }
 
 /** BZPOPMIN or BZPOPMAX for one key. Returns undefined if it does not exist. */

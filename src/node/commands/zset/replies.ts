@@ -1,5 +1,6 @@
 /** Encodes members and their scores. Source: Redis t_zset.c zrangeResultEmitCBufferToClient, genericZpopCommand. */
-import { array, bulk, bulkArray, double } from '../../../protocol/resp/encode.ts';
+import { bulk, double } from '../../../protocol/resp/encode.ts';
+import { arrayOf, type Encoded, ReplyWriter } from '../../../protocol/resp/reply-writer.ts';
 import { formatDigits, formatDouble, formatShortest } from '../../../protocol/text/double.ts';
 import type { ScoredMember } from '../../keyspace/types/zset/sorted-set.ts';
 import type { Context } from '../dispatch/context.ts';
@@ -22,25 +23,28 @@ export function scoreReply(context: Context, score: number): string {
 }
 
 /** An array of [member, score] pairs. */
-export function pairsReply(context: Context, members: readonly ScoredMember[]): string {
+export function pairsReply(context: Context, members: Iterable<ScoredMember>): Encoded {
   const format = scoreFormat(context);
-  return array(members.map(({ key, score }) => `*2\r\n${bulk(key)}${double(score, context.resp, format)}`));
+  return arrayOf(members, ({ key, score }) => `*2\r\n${bulk(key)}${double(score, context.resp, format)}`);
 }
 
 /** With scores: a flat array in RESP2, pairs in RESP3. */
 export function membersReply(
   context: Context,
-  members: readonly ScoredMember[],
+  members: Iterable<ScoredMember>,
   withScores: boolean,
-): string {
-  if (!withScores) return bulkArray(members.map(({ key }) => key));
+): Encoded {
+  if (!withScores) return arrayOf(members, ({ key }) => bulk(key));
   return context.resp === 2 ? flatReply(context, members) : pairsReply(context, members);
 }
 
 /** Alternating members and scores. */
-export function flatReply(context: Context, members: readonly ScoredMember[]): string {
+export function flatReply(context: Context, members: Iterable<ScoredMember>): Encoded {
   const format = scoreFormat(context);
-  const items: string[] = [];
-  for (const { key, score } of members) items.push(bulk(key), double(score, context.resp, format));
-  return array(items);
+  const items = new ReplyWriter();
+  for (const { key, score } of members) {
+    items.add(bulk(key));
+    items.add(double(score, context.resp, format));
+  }
+  return items.array();
 }

@@ -89,7 +89,8 @@ function debugSafely(): Result {
   }
 }
 
-const result = debugSafely();
+const { reply, counted } = debugSafely();
 scriptDebugger?.end();
-notify({ event: 'end', result });
+// A LongReply would lose its class on the way to the other thread.
+notify({ event: 'end', result: { reply: reply.toString(), counted } });
 task.port.close();

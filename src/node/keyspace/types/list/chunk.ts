@@ -84,12 +84,6 @@ export class Chunk {
     for (let i = 0; i < other.size; i++) this.#items.push(other.at(i));
   }
 
-  /** Appends the elements [start, end) to `found`. */
-  collect(start: number, end: number, found: string[]): void {
-    const items = this.#items;
-    for (let i = this.#start + start; i < this.#start + end; i++) found.push(items[i] as string);
-  }
-
   /**
    * Returns the first index of the element at or after `from`, or with `backwards` the last one at or before
    * it; -1 if there is none.

@@ -102,16 +102,20 @@ export class List extends Counted implements Collection {
     this.#countAdded(element);
   }
 
-  /** Returns the elements [start, start + count), which must exist. */
-  slice(start: number, count: number): string[] {
-    const found: string[] = [];
-    if (count <= 0) return found;
-    let { chunk: at, offset } = this.#locate(start);
-    for (; found.length < count; at++, offset = 0) {
-      const chunk = this.#chunks[at] as Chunk;
-      chunk.collect(offset, Math.min(chunk.size, offset + count - found.length), found);
+  /** Visits the elements [start, start + count), which must exist; with `backwards` from the last one. */
+  visit(start: number, count: number, backwards: boolean, visit: (element: string) => void): void {
+    if (count <= 0) return;
+    const step = backwards ? -1 : 1;
+    let { chunk: at, offset } = this.#locate(backwards ? start + count - 1 : start);
+    let chunk = this.#chunks[at] as Chunk;
+    for (let left = count; left > 0; left--, offset += step) {
+      if (offset < 0 || offset === chunk.size) {
+        at += step;
+        chunk = this.#chunks[at] as Chunk;
+        offset = backwards ? chunk.size - 1 : 0;
+      }
+      visit(chunk.at(offset));
     }
-    return found;
   }
 
   /** Removes the elements [start, start + count), which must exist. */

@@ -255,7 +255,7 @@ class Branch<E extends Scored> {
   }
 }
 
-function inOrder(a: Scored, b: Scored): number {
+export function inOrder(a: Scored, b: Scored): number {
   if (a.score === b.score && a.key === b.key) return 0;
   return comesBefore(a, b.score, b.key) ? -1 : 1;
 }

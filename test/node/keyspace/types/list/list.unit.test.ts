@@ -113,9 +113,12 @@ describe('List', () => {
             for (const each of places) {
               const index = Math.floor(each * model.length);
               expect(list.at(index)).toBe(model[index]);
-              expect(list.slice(index, Math.min(200, model.length - index))).toEqual(
-                model.slice(index, index + 200),
-              );
+              const range = model.slice(index, index + 200);
+              for (const backwards of [false, true]) {
+                const visited: string[] = [];
+                list.visit(index, range.length, backwards, (element) => visited.push(element));
+                expect(visited).toEqual(backwards ? range.toReversed() : range);
+              }
             }
           }
           expect([...list.elements()]).toEqual(model);
