@@ -72,6 +72,9 @@ export const scenes: Readonly<Record<string, Scene>> = {
   'README.md': {
     steps: {
       'npm ci && npm run demo': { words: { 'npm ci && npm': 'npm --prefix "$PROJECT"' } },
+      'trib create 127.0.0.1:7001 127.0.0.1:7002 127.0.0.1:7003 --yes': {
+        fresh: addresses('127.0.0.1', 3, 7001),
+      },
       'trib reshard 127.0.0.1:7001 --from 127.0.0.1:7001 --to 127.0.0.1:7002 --slots 1000 --yes': {
         before: [
           'trib wait 127.0.0.1:7001',
