@@ -1,7 +1,6 @@
 /** Base classes of the commands: flags for output and connections, the session, and error reporting. */
 
 import { Command } from '@oclif/core/command';
-import { boolean } from '@oclif/core/flags';
 import type { Input } from '@oclif/core/interfaces';
 import type { Sides } from './advised-access.ts';
 import {
@@ -15,17 +14,11 @@ import type { Dialect } from './dialects/dialect.ts';
 import { secretsOf } from './environment.ts';
 import type { FlagsOf } from './flags.ts';
 import type { HelpGroup } from './help.ts';
+import { outputFlags } from './output-flags.ts';
 import { failureOf, reportFailure } from './report-error.ts';
 import { type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
 import { asksForHelp, translateUsageError } from './usage-error.ts';
-
-export const outputFlags = {
-  json: boolean({ summary: 'Print one JSON document.', helpGroup: 'GLOBAL', exclusive: ['events'] }),
-  events: boolean({ summary: 'Print each event as a line of JSON as it happens.', helpGroup: 'GLOBAL' }),
-  quiet: boolean({ char: 'q', summary: 'Print only warnings, errors and the result.', helpGroup: 'GLOBAL' }),
-  'no-color': boolean({ summary: 'Turn off colours, as NO_COLOR does.', helpGroup: 'GLOBAL' }),
-};
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {

@@ -2,8 +2,10 @@
  * Formats the help. `trib COMMAND --help` is short: examples, since most users look for a line to copy, and the command's
  * own flags. `trib help COMMAND` adds the description and all flags, and `trib help TOPIC` has the flags that commands share.
  */
+
 import type { Command } from '@oclif/core/command';
 import { CommandHelp, Help } from '@oclif/core/help';
+import { commandLine } from '../core/advice.ts';
 import { type HelpTopic, helpTopics } from './help-topics.ts';
 import { loadConfig } from './oclif-config.ts';
 
@@ -71,7 +73,7 @@ class TribHelp extends Help {
     );
     const own = flags.filter((flag) => topicOf(flag) === undefined);
     const more = [
-      [`trib help ${id}`, 'The description, and all flags.'],
+      [commandLine`trib help ${id}`, 'The description, and all flags.'],
       ...(topics.size === 0 ? [] : [['trib help TOPIC', `Shared flags: ${[...topics].sort().join(', ')}.`]]),
     ];
     const sections = isFull

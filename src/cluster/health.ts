@@ -4,7 +4,9 @@
  * An error keeps slots from being served or moved safely; a warning may resolve itself or needs attention; a note is
  * for information.
  */
+
 import { getOrAdd, groupBy } from '../core/collections.ts';
+import { counted } from '../core/counted.ts';
 import type { Severity } from '../core/severity.ts';
 import { formatRanges, rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { diagnose } from './diagnosis.ts';
@@ -151,7 +153,7 @@ function uncoveredSlots(topology: Topology): Finding[] {
     const slots = rangesOf(its);
     const state =
       owner === undefined ? 'have no master' : `belong to the unreachable master ${nameOfNode(owner)}`;
-    const message = `${its.length} slots ${state}: ${formatRanges(slots, ',')}.`;
+    const message = `${counted(its.length, 'slot')} ${state}: ${formatRanges(slots, ',')}.`;
     return [finding('uncovered-slots', 'error', message, owner === undefined ? [] : [owner], slots)];
   });
 }

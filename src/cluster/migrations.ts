@@ -1,5 +1,6 @@
 /** Lists the atomic slot migrations that a survey found. Pure. */
 
+import { counted } from '../core/counted.ts';
 import { formatRanges } from '../protocol/slots/slot-set.ts';
 import { isStuck, type SlotMigration } from '../protocol/text/slot-migrations.ts';
 import { countSlots, type MeasuredMigration, nameOfId, type Topology, viewsOf } from './topology.ts';
@@ -40,7 +41,7 @@ export function describeMigration(topology: Topology, migration: MeasuredMigrati
   const { slots, sourceId, targetId, state, keys, keysSent, remainingBytes = 0 } = migration;
   const progress = [
     state,
-    ...(keys === undefined || keysSent === undefined ? [] : [`${keysSent} of ${keys} keys sent`]),
+    ...(keys === undefined || keysSent === undefined ? [] : [`${keysSent} of ${counted(keys, 'key')} sent`]),
     ...(remainingBytes === 0 ? [] : [`${remainingBytes} bytes of new writes to send`]),
   ];
   const ends = `from ${nameOfId(topology, sourceId)} to ${nameOfId(topology, targetId)}`;

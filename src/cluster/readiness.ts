@@ -1,4 +1,5 @@
 /** Reports what a cluster still lacks to be available, converged or fully replicated. Pure. */
+import { counted } from '../core/counted.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
 import { findDisagreements } from './disagreement.ts';
 import { isSettled } from './merge.ts';
@@ -72,7 +73,7 @@ function refusals({ nodes }: Topology): string[] {
 
 function uncovered(topology: Topology): string[] {
   const count = slotOwners(topology).filter((owner) => owner === undefined).length;
-  return count === 0 ? [] : [`${count} slots have no master`];
+  return count === 0 ? [] : [`${counted(count, 'slot')} ${count === 1 ? 'has' : 'have'} no master`];
 }
 
 function strangers(topology: Topology): string[] {

@@ -8,6 +8,7 @@ import { findProblems } from '../cluster/health.ts';
 import { seedsOf } from '../cluster/remedy.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
+import { counted } from '../core/counted.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNotMoved } from './obstacles.ts';
@@ -89,7 +90,7 @@ function promotedLeavers(steps: readonly Step[], topology: Topology): string[] {
     const node = step.kind === 'forget' && step.superseded !== true ? nodeById(topology, step.id) : undefined;
     if (node?.role !== 'master' || node.slotCount === 0 || givers.has(node.id)) return [];
     return [
-      `${nameOfNode(node)} has ${node.slotCount} slots now; to move them to other masters first, use trib del-node --drain.`,
+      `${nameOfNode(node)} has ${counted(node.slotCount, 'slot')} now; to move them to other masters first, use trib del-node --drain.`,
     ];
   });
 }
@@ -101,7 +102,7 @@ function strangers(plan: Plan, topology: Topology): string[] {
     if (!ids.has(node.id)) return [`${nameOfNode(node)} has joined the nodes, but is not in the plan.`];
     const keys = node.view?.keyCount ?? 0;
     return keys > 0 && node.slotCount === 0 && node.role === 'master'
-      ? [`${nameOfNode(node)} contains ${keys} keys now.`]
+      ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`]
       : [];
   });
 }

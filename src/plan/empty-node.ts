@@ -34,7 +34,7 @@ export function refuseUsed(node: ClusterNode, hint?: string): void {
   const keys = node.view?.keyCount ?? 0;
   const reasons: string[] = [];
   if (others > 0) reasons.push(`knows ${counted(others, 'other node')}`);
-  if (node.slotCount > 0) reasons.push(`has ${node.slotCount} slots`);
+  if (node.slotCount > 0) reasons.push(`has ${counted(node.slotCount, 'slot')}`);
   if (keys > 0) reasons.push(`contains ${counted(keys, 'key')}`);
   if (reasons.length === 0) return;
   throw new TribError('unsafe', `[ERR] Node ${nameOfNode(node)} is not empty: it ${reasons.join(' and ')}.`, {

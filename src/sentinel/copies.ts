@@ -1,4 +1,5 @@
 /** Compares the copies of a watched master's data. Sentinels choose by priority first, so they may promote an old one. Pure. */
+import { counted } from '../core/counted.ts';
 import {
   type Group,
   nameOf,
@@ -43,7 +44,7 @@ export function describeLack(
     contenders.map(({ view }) => view?.replicationId),
   );
   if (other !== undefined && isMuchMore(keysOf(other), keys))
-    return `${names} has ${keys} keys. Its promotion discards the ${keysOf(other)} of ${nameOf(other)}, which has other data.`;
+    return `${names} has ${counted(keys, 'key')}. Its promotion discards the ${keysOf(other)} of ${nameOf(other)}, which has other data.`;
   if (contenders.some(({ view }) => view?.linkUp === true)) return undefined;
   const own = Math.max(...contenders.map(offsetOf));
   const best = bestCopy(watched, contenders);

@@ -4,6 +4,7 @@ import { tolerableLagBytes } from '../cluster/copies.ts';
 import { writeObstaclesOf } from '../cluster/refused-writes.ts';
 import { describeRemedy, redisCli } from '../cluster/remedy.ts';
 import { advice, inMessage } from '../core/advice.ts';
+import { counted } from '../core/counted.ts';
 import { type Address, formatAddress, sameAddress } from '../protocol/text/addresses.ts';
 import {
   bestCopy,
@@ -134,7 +135,7 @@ export function divergence(
   { replica, isFuller }: Diverged,
 ): GroupFinding {
   const { name, master } = watched;
-  const counts = `Master ${name} (${nameOf(master)}) has ${keysOf(master)} keys, and ${isFuller ? 'does' : 'may'} not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
+  const counts = `Master ${name} (${nameOf(master)}) has ${counted(keysOf(master), 'key')}, and ${isFuller ? 'does' : 'may'} not continue the data of its replica ${nameOf(replica)}, which has ${keysOf(replica)}. The next synchronization overwrites those.`;
   const nodes = [master, replica];
   if (!isFuller) {
     const message = `${counts} Whether the master has lost writes is unknown.`;

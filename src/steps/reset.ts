@@ -7,6 +7,7 @@ import { ConnectionLost, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reset } from '../plan/steps/reset.ts';
@@ -38,7 +39,7 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   if (view.keyCount > 0 && own?.masterId === undefined) {
     throw new TribError(
       'unsafe',
-      `${name} left the cluster but was not reset, because it is a master with ${view.keyCount} keys.`,
+      `${name} left the cluster but was not reset, because it is a master with ${counted(view.keyCount, 'key')}.`,
       {
         hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET SOFT on that node.',
       },

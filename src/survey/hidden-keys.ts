@@ -8,6 +8,7 @@ import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { readSnapshot } from '../client/snapshot.ts';
 import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';
+import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { RdbError } from '../protocol/rdb/errors.ts';
 import { RdbScanner } from '../protocol/rdb/scanner.ts';
@@ -38,7 +39,7 @@ export async function countHiddenKeys(
     if (!(cause instanceof TribError || cause instanceof RdbError)) throw cause;
     throw new TribError(
       cause instanceof TribError ? cause.code : 'failed',
-      `${nameOfNode(node)} hides ${hidden} keys of slots that it does not own, and its snapshot could not be read: ${cause.message}`,
+      `${nameOfNode(node)} hides ${counted(hidden, 'key')} of slots that it does not own, and its snapshot could not be read: ${cause.message}`,
       { cause, hint: 'To find these keys, trib needs SYNC and REPLCONF, as for a backup.' },
     );
   }

@@ -11,8 +11,8 @@ describe('trib --help', () => {
     }
   });
 
-  it.each([[['reshard', '--help']], [['help', 'reshard']]])('begins with the examples: %j', async (words) => {
-    const { code, stdout } = await trib(words);
+  it('begins with the examples', async () => {
+    const { code, stdout } = await trib(['help', 'reshard']);
     const places = ['EXAMPLES', 'USAGE', 'DESCRIPTION', '\nFLAGS', 'GLOBAL FLAGS'].map((head) =>
       stdout.indexOf(head),
     );
@@ -26,6 +26,30 @@ describe('trib --help', () => {
       expect([name, stdout.match(new RegExp(`^  ${name} `, 'gm'))?.length]).toEqual([name, 1]);
     expect(stdout).toMatch(/^MOVE SLOTS\n {2}reshard /m);
     expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
+  });
+});
+
+describe('habits', () => {
+  it.each([
+    [['-h'], 'GET STARTED'],
+    [['-h', 'reshard'], '--slots N'],
+    [['version'], 'trib/'],
+    [['help', 'connect'], '--pass-command COMMAND'],
+  ])('are met: %j', async (words, text) => {
+    const { code, stdout } = await trib(words);
+    expect([code, stdout]).toEqual([0, expect.stringContaining(text)]);
+  });
+
+  it.each([
+    [['remove-node'], 'Did you mean `trib del-node`?'],
+    [['check', '--host', 'a'], 'Give the address as an argument'],
+    [['-h', 'a', '-p', '1', 'check'], 'Give the address as an argument'],
+    [['reshard', '--slots', '100-200'], 'use --range 100-200'],
+    [['reshard', '--from', '5b2c', '10a4', '--to', '8f30'], '--from A,B'],
+    [['--user', 'ops', '--cacert', 'ca.crt', 'check', 'a:1'], '--cacert needs --tls.'],
+  ])('get an answer that helps: %j', async (words, text) => {
+    const { code, stderr } = await trib(words);
+    expect([code, stderr]).toEqual([2, expect.stringContaining(text)]);
   });
 });
 

@@ -30,7 +30,10 @@ const plan: Plan = {
 
 /** Returns the hint after the plan has failed with `error`. */
 function hintAfter(error: TribError, isTerminal: boolean): string {
-  const session = { isTerminal, accessWords: ['--tls'], connection: {} } as unknown as Session;
+  const session = {
+    isTerminal,
+    sides: { cluster: { addresses: [], settings: { tls: true } } },
+  } as unknown as Session;
   const record = new RunRecord(undefined, session, new Journal({ XDG_STATE_HOME: '/nonexistent' }));
   record.saw({ type: 'planned', plan, topology });
   record.saw({ type: 'step-started', index: 0, count: 1, step });
@@ -47,7 +50,11 @@ describe('an operation that ended early', () => {
   it('advises no command that would be refused or find nothing to do', () => {
     expect(hintAfter(new TribError('failed', 'x'), false)).toContain('trib fix');
     expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');
-    const record = new RunRecord('plan.json', { accessWords: [] } as unknown as Session, new Journal({}));
+    const record = new RunRecord(
+      'plan.json',
+      { sides: { cluster: { addresses: [], settings: {} } } } as unknown as Session,
+      new Journal({}),
+    );
     record.saw({ type: 'planned', plan, topology });
     expect(record.commandsToContinue([step])).toEqual(['trib apply plan.json --yes']);
     expect(record.commandsToContinue([{ kind: 'wait-agreement', nodes: [], roles: false }])).toEqual([]);

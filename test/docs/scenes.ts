@@ -12,6 +12,8 @@ import {
 
 const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
 const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
+const needsCertificates =
+  'needs certificates and a password store; test/cli/profiles/commands.servers.test.ts has them';
 const awayFrom = 'trib failover 10.0.0.1:6379 --away-from 10.0.0.2';
 const needsHosts = 'needs several hosts; test/operations/membership/placement.servers.test.ts has them';
 
@@ -40,6 +42,18 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     'needs Docker; test/ci/dockerfile.servers.test.ts runs its instructions',
   ],
   ['docs/ci.md', 'yaml 2', 'is for GitHub'],
+  ['docs/command-line.md', 'text 1', needsCertificates],
+  ['docs/command-line.md', 'yaml 1', 'is read by test/cli/profiles/file.test.ts'],
+  [
+    'docs/commands.md',
+    "trib profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'",
+    needsCertificates,
+  ],
+  [
+    'docs/commands.md',
+    'trib reshard --from 7000 --to 7001 --slots 100',
+    'is run by test/cli/habits.servers.test.ts',
+  ],
   ['docs/upgrades.md', restartBySsh, needsMachines],
   ['docs/commands.md', restartBySsh, needsMachines],
   [

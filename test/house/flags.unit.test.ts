@@ -70,7 +70,7 @@ const lines: Readonly<Record<string, readonly string[]>> = {
   'set-timeout': ['a:1 5000'],
   status: [''],
   sync: ['a:1 --from b:2'],
-  up: ['', `--tls --cert ${planFile} --key ${planFile} --cacert ${planFile}`],
+  up: ['', `--dir ${dir}`, `--tls --cert ${planFile} --key ${planFile} --cacert ${planFile}`],
   verify: ['a:1 --from b:2', 'a:1 --from dir'],
   watch: ['a:1', 'a:1 --json'],
 };

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { commands } from '../../src/operations/index.ts';
 import { servesTerminal } from './folders.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -37,6 +38,21 @@ describe('source files', () => {
     expect(
       violations.map(({ name }) => name),
       'Use ifFailed or ifSystemError',
+    ).toEqual([]);
+  });
+
+  it('put values into advised commands only with the tags that quote them', () => {
+    const names = Object.keys(commands).join('|');
+    const joined = new RegExp(
+      `(?<!(?:advice|commandLine)\`)\\b(?:trib (?:${names})|redis-cli -[a-z])(?: --[a-z-]+)* \\$\\{`,
+    );
+    const violations = sources.filter(
+      ({ name, text }) =>
+        !/^src.(?:node|testing)\b/.test(name) && joined.test(text.replace(/^.*'commonName'.*$/m, '')),
+    );
+    expect(
+      violations.map(({ name }) => name),
+      'Use core/advice.ts',
     ).toEqual([]);
   });
 

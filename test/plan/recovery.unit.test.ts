@@ -174,7 +174,7 @@ describe('fix', () => {
 });
 
 it('a repeated create says that the nodes form a cluster', () => {
-  const hint = 'These nodes already form a cluster. Nothing was changed. See: trib check 127.0.0.1:7001';
+  const hint = 'These nodes already form a cluster. Nothing was changed. See: `trib check 127.0.0.1:7001`';
   expect(() => refuseAnyUsed(clusterOf(threeMasters).nodes)).toThrow(expect.objectContaining({ hint }));
 });
 

@@ -23,6 +23,7 @@ const longest = [
   'operations/reshard.engines',
   'operations/membership/run-twice.engines',
   'released/user-project.servers',
+  'node/clients/connections/long-replies.servers',
 ];
 
 function rankOf({ moduleId }: TestSpecification): number {

@@ -2,6 +2,7 @@
  * Draws the slot map: all 16384 slots in a few lines, with a letter for each master and signs for unassigned and open
  * slots.
  */
+
 import { openSlotsOf } from '../../cluster/replica-slots.ts';
 import {
   type ClusterNode,
@@ -10,6 +11,7 @@ import {
   slotOwners,
   type Topology,
 } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRanges } from '../../protocol/slots/slot-set.ts';
 import type { Colour, Paint } from '../style.ts';
@@ -95,12 +97,12 @@ function legend(
 ): string[] {
   const lines = masters.map((node) => {
     const sign = painted(signOf.get(node.id) ?? mixed);
-    return `${sign}  ${nameOfNode(node)}  ${node.slotCount} slots  ${formatRanges(node.slots)}`;
+    return `${sign}  ${nameOfNode(node)}  ${counted(node.slotCount, 'slot')}  ${formatRanges(node.slots)}`;
   });
   const missing = slotOwners(topology).filter((owner) => owner === undefined).length;
-  if (missing > 0) lines.push(`${painted(uncovered)}  ${missing} slots without a master`);
+  if (missing > 0) lines.push(`${painted(uncovered)}  ${counted(missing, 'slot')} without a master`);
   const openCount = new Set(topology.nodes.flatMap(openSlotsOf)).size;
-  if (openCount > 0) lines.push(`${painted(open)}  ${openCount} slots open`);
+  if (openCount > 0) lines.push(`${painted(open)}  ${counted(openCount, 'slot')} open`);
   const slotsInCell = SLOT_COUNT / mapCells;
   lines.push(`Each character stands for ${slotsInCell} slots, ${mixed} for slots of several masters.`);
   return lines;

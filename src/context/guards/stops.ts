@@ -2,6 +2,7 @@
 
 import type { Memory } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { SpotCheck } from './spot-check.ts';
@@ -23,7 +24,7 @@ export function keysEvicted(target: Address, keys: number, { limitBytes, policy 
   const limit = Number.isFinite(limitBytes) ? ` of ${byteCount(limitBytes)} (${policy})` : '';
   return new TribError(
     'failed',
-    `${formatAddress(target)} has evicted ${keys} keys at its maxmemory${limit}.`,
+    `${formatAddress(target)} has evicted ${counted(keys, 'key')} at its maxmemory${limit}.`,
     {
       hint: 'These keys are lost. Raise its maxmemory before you continue, or add --allow-eviction.',
     },

@@ -13,6 +13,7 @@ import type { Guards } from '../../context/guards/guards.ts';
 import { keysEvicted } from '../../context/guards/stops.ts';
 import type { KeyBatch } from '../../context/guards/target-guard.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Account } from '../../plan/reports.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -205,7 +206,7 @@ async function wentElsewhere(
 function sentElsewhere(sent: number): TribError {
   return new TribError(
     'failed',
-    `*** The source has sent ${sent} keys, but the cluster did not receive them.`,
+    `*** The source has sent ${counted(sent, 'key')}, but the cluster did not receive them.`,
     {
       hint: 'From the source, the addresses that the masters announce lead to other servers. Look for the keys there.',
     },

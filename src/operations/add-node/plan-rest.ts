@@ -13,6 +13,7 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseMixture, refuseUsed } from '../../plan/empty-node.ts';
 import { refuseNewMembers } from '../../plan/obstacles.ts';
@@ -81,7 +82,7 @@ export function planRestOfAddNode(
 /** "a replica of HOST:PORT" */
 export function roleOf(topology: Topology, { masterId, slotCount }: ClusterNode): string {
   return masterId === undefined
-    ? `a master with ${slotCount} slots`
+    ? `a master with ${counted(slotCount, 'slot')}`
     : `a replica of ${nameOfId(topology, masterId)}`;
 }
 

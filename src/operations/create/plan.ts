@@ -1,4 +1,5 @@
 /** Plans a new cluster of separate, empty nodes. Pure. */
+
 import {
   type AntiAffinity,
   divideByWeight,
@@ -9,6 +10,7 @@ import {
   type ReplicaPlace,
 } from '../../cluster/placement.ts';
 import type { ClusterNode, Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Random } from '../../core/random.ts';
 import type { Weighted } from '../../plan/balance.ts';
@@ -148,7 +150,10 @@ function tooFewMasters(count: number): TribError {
 export function refuseTooFew(nodeCount: number, { replicas, allowFewMasters = false }: CreateRequest): void {
   if (masterCount(nodeCount, replicas) >= (allowFewMasters ? 1 : fewestMasters)) return;
   if (allowFewMasters) {
-    throw new TribError('usage', `${replicas} replicas per master need more than ${nodeCount} nodes.`);
+    throw new TribError(
+      'usage',
+      `${replicas} replicas per master need more than ${counted(nodeCount, 'node')}.`,
+    );
   }
   throw new TribError(
     'usage',

@@ -20,6 +20,7 @@ import {
   viewsOf,
 } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
@@ -123,7 +124,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   if (leaving.slotCount > 0 && leaving.view === undefined) {
     throw new TribError(
       'unsafe',
-      `[ERR] Node ${name} does not answer and still owns ${leaving.slotCount} slots.`,
+      `[ERR] Node ${name} does not answer and still owns ${counted(leaving.slotCount, 'slot')}.`,
       {
         hint: explain(findProblems(topology)),
       },
@@ -132,7 +133,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   if (slotsAreMoved) return;
   if (leaving.slotCount > 0) {
     throw new TribError('unsafe', `[ERR] Node ${name} is not empty! Reshard data away and try again.`, {
-      hint: `It has ${leaving.slotCount} slots. To move them to the other masters first, add --drain.`,
+      hint: `It has ${counted(leaving.slotCount, 'slot')}. To move them to the other masters first, add --drain.`,
     });
   }
   const open = mastersOf(topology).some(({ id, migrating, importing }) =>
@@ -158,7 +159,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   if (keys > 0)
     throw new TribError(
       'unsafe',
-      `[ERR] Node ${name} is a master without slots that contains ${keys} keys.`,
+      `[ERR] Node ${name} is a master without slots that contains ${counted(keys, 'key')}.`,
       {
         hint: `They may be the only copy. Move them to the owners of their slots: ${advice`trib fix ${seedsOf(topology)} --search-multiple-owners`}`,
       },

@@ -1,7 +1,9 @@
 /** `trib down`: stops a cluster that `trib up` started. */
+
 import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
-import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { BareCommand } from '../../cli/base-command.ts';
+import { outputFlags } from '../../cli/output-flags.ts';
 import { systemClock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { down } from '../../local/down.ts';

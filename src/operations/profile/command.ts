@@ -3,9 +3,10 @@
 import { relative, resolve, sep } from 'node:path';
 import { string } from '@oclif/core/args';
 import { boolean } from '@oclif/core/flags';
-import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { BareCommand } from '../../cli/base-command.ts';
 import { connectionFlags } from '../../cli/connection.ts';
 import { homeFolder } from '../../cli/home-folders.ts';
+import { outputFlags } from '../../cli/output-flags.ts';
 import { changeProfiles, profileFile, profileNamed, readProfiles } from '../../cli/profiles/file.ts';
 import { localProfile } from '../../cli/profiles/local.ts';
 import { faultOf, type Profile, whyNameIsWrong, withHome } from '../../cli/profiles/parse.ts';

@@ -39,7 +39,7 @@ export class Reshard extends TribCommand {
   static override examples = [
     '<%= config.bin %> reshard --from 7000 --to 7001 --slots 100',
     '<%= config.bin %> reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096',
-    '<%= config.bin %> reshard @prod --range 100-200,5000 --to 8f30',
+    '<%= config.bin %> reshard 127.0.0.1:7000 --range 100-200,5000 --to 8f30',
   ];
   static override flags = {
     from: string({

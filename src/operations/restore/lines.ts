@@ -10,7 +10,7 @@ export const output: Output = {
     on: {
       'file-verified': fileLines,
       'keys-settled': (event) => [
-        `[OK] ${[`${event.written} keys restored`, ...skippedKeys(event)].join(', ')}.`,
+        `[OK] ${[`${counted(event.written, 'key')} restored`, ...skippedKeys(event)].join(', ')}.`,
       ],
     },
   },
@@ -22,7 +22,7 @@ export const output: Output = {
 
 function fileLines({ file, bytes, keys, otherKeys, functions }: EventOf<'file-verified'>): string[] {
   const parts = [
-    `${keys} keys`,
+    `${counted(keys, 'key')}`,
     ...(otherKeys > 0 ? [`${otherKeys} in other databases than 0`] : []),
     ...(functions > 0 ? [counted(functions, 'function library', 'function libraries')] : []),
     byteCount(bytes),

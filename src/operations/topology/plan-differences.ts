@@ -2,6 +2,7 @@
 
 import { type Layout, type LayoutNode, placementWarnings } from '../../cluster/layout.ts';
 import { nameOfId, nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { balance } from '../../plan/balance.ts';
 import { refTo } from '../../plan/plan.ts';
 import type { Comparison, Difference, DifferenceKind } from '../../plan/reports.ts';
@@ -21,7 +22,7 @@ export function compareLayout(layout: Layout, found: Found): Comparison {
       : memberDifferences(node, roster, cluster),
   );
   for (const node of roster.extras) {
-    const what = node.role === 'replica' ? 'a replica' : `a master with ${node.slotCount} slots`;
+    const what = node.role === 'replica' ? 'a replica' : `a master with ${counted(node.slotCount, 'slot')}`;
     const message = `${nameOfNode(node)} is in the cluster (${what}) but not in the file.`;
     differences.push({ kind: 'extra', node: node.address, message });
   }
@@ -82,6 +83,6 @@ function slotDifferences(roster: Roster): Difference[] {
     .map(({ node, before, after }) => ({
       kind: 'slots',
       node: refTo(node).address,
-      message: `${nameOfNode(node)} has ${before} slots; its weight requires ${after}.`,
+      message: `${nameOfNode(node)} has ${counted(before, 'slot')}; its weight requires ${after}.`,
     }));
 }

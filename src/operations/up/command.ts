@@ -1,9 +1,10 @@
 /** `trib up`: starts a cluster on this machine. */
 
 import { boolean, integer, string } from '@oclif/core/flags';
-import { BareCommand, outputFlags } from '../../cli/base-command.ts';
+import { BareCommand } from '../../cli/base-command.ts';
 import { passwordFlags } from '../../cli/connection.ts';
 import { milliseconds } from '../../cli/flags.ts';
+import { outputFlags } from '../../cli/output-flags.ts';
 import { TribError } from '../../core/errors.ts';
 import { engineOf } from './engine-flag.ts';
 import { startAndShow } from './foreground.ts';

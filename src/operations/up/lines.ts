@@ -56,7 +56,9 @@ function upLines({ dir, cluster, topology, group, tookMs, down }: UpSummary): st
     const sentinels = sentinelsIn(cluster.nodes);
     return [
       ...withPids(groupTable(group), cluster),
-      ready(`${serversIn(cluster.nodes).length} servers and ${counted(sentinels.length, 'Sentinel')}`),
+      ready(
+        `${counted(serversIn(cluster.nodes).length, 'server')} and ${counted(sentinels.length, 'Sentinel')}`,
+      ),
       `To connect: ask the Sentinels for ${cluster.masterName}: ${addressesOf(sentinels).join(', ')}`,
       `To check:   ${commandLine`trib check 127.0.0.1:${sentinels[0]?.port ?? ''} ${access}`}`,
       `To stop:    ${down}`,

@@ -102,7 +102,7 @@ function progressOfJob({ slots, keys, keysPerSecond, limits, givesWayOn, host, p
   const left =
     keys.total === null || keysPerSecond === 0 ? undefined : (keys.total - keys.done) / keysPerSecond;
   return [
-    `${slots.done} of ${slots.total} slots`,
+    `${slots.done} of ${counted(slots.total, 'slot')}`,
     keys.total === null ? `${short(keys.done)} keys` : `${short(keys.done)} of ${short(keys.total)} keys`,
     limits.paused ? 'paused' : `${short(keysPerSecond)} keys/s`,
     ...(givesWayOn.length === 0 || limits.paused ? [] : ['giving way']),

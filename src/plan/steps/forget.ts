@@ -1,6 +1,8 @@
 /** Plans the step that makes all other nodes forget one. */
+
 import * as v from 'valibot';
 import { nameOfNode, nodeById } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Forget {
@@ -25,7 +27,9 @@ export const forgetKind: StepKind<Forget> = {
     const node = nodeById(topology, id);
     if (node === undefined || node.role === 'replica') return [];
     const keys = node.view?.keyCount ?? 0;
-    return node.slotCount === 0 && keys > 0 ? [`${nameOfNode(node)} contains ${keys} keys now.`] : [];
+    return node.slotCount === 0 && keys > 0
+      ? [`${nameOfNode(node)} contains ${counted(keys, 'key')} now.`]
+      : [];
   },
   rights: ({ nodes }) => on(nodes, 'cluster|forget'),
   routes: none,

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
 
@@ -52,7 +53,7 @@ export const importKeysKind: StepKind<ImportKeys> = {
         : 'from' in databases
           ? ` of database ${databases.from} into database 0`
           : ` of databases ${databases.join(', ')}`;
-    return `${copy ? 'copy' : 'move'} ${keys} keys${place} from ${formatAddress(source)} to ${masters.length} masters`;
+    return `${copy ? 'copy' : 'move'} ${counted(keys, 'key')}${place} from ${formatAddress(source)} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],

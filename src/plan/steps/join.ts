@@ -1,6 +1,8 @@
 /** Plans the step that adds a new node to a running cluster. */
+
 import { isSettled } from '../../cluster/merge.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
+import { counted } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 
 /** Connects the node with the members, which already know each other. */
@@ -13,7 +15,7 @@ export interface Join {
 export const joinKind: StepKind<Join> = {
   schema: ({ node, nodes }) => ({ node, members: nodes }),
   describe: ({ node, members }) =>
-    `connect ${nameOfRef(node)} to the ${members.length} nodes of the cluster, and wait until all know each other`,
+    `connect ${nameOfRef(node)} to the ${counted(members.length, 'node')} of the cluster, and wait until all know each other`,
   // A member that has left need not know the new node.
   needs: ({ node }) => [node],
   outsiders: ({ node }) => [node],
@@ -26,7 +28,7 @@ export const joinKind: StepKind<Join> = {
     const keys = view.keyCount;
     if (view.lines.some((line) => line.id !== node.id && isSettled(line) && !known.has(line.id)))
       return [`${nameOfNode(found)} has joined another cluster since.`];
-    return keys > 0 ? [`${nameOfNode(found)} contains ${keys} keys now.`] : [];
+    return keys > 0 ? [`${nameOfNode(found)} contains ${counted(keys, 'key')} now.`] : [];
   },
   rights: ({ node }) => on([node], 'cluster|meet'),
   routes: none,

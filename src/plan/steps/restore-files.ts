@@ -65,7 +65,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
   describe: ({ files, masters, selection = {} }) => {
     const keys = files.reduce((sum, file) => sum + file.keys, 0);
     const place = Object.keys(selection).length === 0 ? 'of' : 'from';
-    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${masters.length} masters`;
+    return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,
   whyNot: () => [],
@@ -83,7 +83,7 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
 export const loadFunctionsKind: StepKind<LoadFunctions> = {
   schema: (fields) => ({ masters: fields.nodes, files: filesSchema(fields), libraries: fields.texts }),
   describe: ({ libraries, masters }) =>
-    `load the functions of ${libraries.join(', ')} into ${masters.length} masters`,
+    `load the functions of ${libraries.join(', ')} into ${counted(masters.length, 'master')}`,
   needs: ({ masters }) => masters,
   whyNot: () => [],
   rights: ({ masters }) => on(masters, 'function|load'),

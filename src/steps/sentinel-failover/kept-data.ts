@@ -3,6 +3,7 @@
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { KeptCopy } from '../../plan/steps/sentinel-failover.ts';
 import { endangeredReplicas, keysOf } from '../../sentinel/copies.ts';
@@ -52,7 +53,7 @@ export class KeptData {
       if (replicationId === copy.replicationId && !loading) continue;
       throw new TribError(
         'failed',
-        `${nameOf(replica)} has copied its master in the meantime: it had ${copy.keyCount} keys, and has ${keyCount} now.`,
+        `${nameOf(replica)} has copied its master in the meantime: it had ${counted(copy.keyCount, 'key')}, and has ${keyCount} now.`,
         { hint: `Nothing was promoted. ${lookForFiles}` },
       );
     }
@@ -69,7 +70,7 @@ export class KeptData {
     if (former !== undefined && histories.includes(former)) return;
     throw new TribError(
       'failed',
-      `${nameOf(successor)} was promoted, but its data was replaced before that: it had ${keysOf(before)} keys, and has ${keysOf(successor)} now.`,
+      `${nameOf(successor)} was promoted, but its data was replaced before that: it had ${counted(keysOf(before), 'key')}, and has ${keysOf(successor)} now.`,
       { hint: lookForFiles },
     );
   }

@@ -3,6 +3,7 @@
 import { ConnectionLost } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
+import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import type { SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -163,7 +164,7 @@ function refuseEmptied(
   const names = heirs.map(({ address }) => formatAddress(address)).join(', ');
   throw new TribError(
     'unsafe',
-    `The source seems to have lost data: after a restart or failover, ${names} has ${left} keys instead of ${keys}.`,
+    `The source seems to have lost data: after a restart or failover, ${names} has ${counted(left, 'key')} instead of ${keys}.`,
     { hint: 'The target still has these keys. To delete them there too, add --allow-data-loss.' },
   );
 }

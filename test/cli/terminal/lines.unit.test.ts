@@ -13,7 +13,7 @@ import { output as delNodeOutput } from '../../../src/operations/del-node/lines.
 import { planDelNode } from '../../../src/operations/del-node/plan.ts';
 import { output as failoverOutput } from '../../../src/operations/failover/lines.ts';
 import { output as fixOutput } from '../../../src/operations/fix/lines.ts';
-import { defaultMoveOptions } from '../../../src/plan/plan.ts';
+import { defaultMoveOptions, plainPlan } from '../../../src/plan/plan.ts';
 import { clusterOf, idOf, threeMasters, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
 const written: string[] = [];
@@ -24,7 +24,8 @@ const session = {
   width: 80,
   paint: plainPaint,
   signs: signsFor({}),
-  accessWords: [],
+  cluster: { seeds: [] },
+  sides: { cluster: { addresses: [], settings: {} } },
   write: (text: string) => written.push(text),
 } as unknown as Session;
 const finished: Finished = {
@@ -97,14 +98,16 @@ describe('lines on a terminal', () => {
 
   it('do not call a cluster repaired that still has problems', () => {
     const fix: Finished = { ...finished, operation: 'fix', tookMs: 1000 };
-    expect(endingOf(fixOutput, fix)).toBe('Repaired the cluster in 1.0 s');
-    expect(endingOf(fixOutput, { ...fix, ok: false })).toBe('Repaired what was possible in 1.0 s');
+    const plan = plainPlan('fix', { host: 'a', port: 1 }, [{ kind: 'wait-serving', nodes: [] }]);
+    expect(endingOf(fixOutput, fix)).toBe('There was nothing to repair; checked in 1.0 s');
+    expect(endingOf(fixOutput, fix, plan)).toBe('Repaired the cluster in 1.0 s');
+    expect(endingOf(fixOutput, { ...fix, ok: false }, plan)).toBe('Repaired what was possible in 1.0 s');
   });
 
   it('start a new line after a command that ends a sentence', () => {
-    expect(paragraph('Wait: `trib wait`. Or connect `it`.', session)).toEqual([
+    expect(paragraph('Wait: `trib wait`. Or run `trib fix`.', session)).toEqual([
       'Wait: trib wait',
-      'Or connect it',
+      'Or run trib fix',
     ]);
   });
 });

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { withAccess } from '../../../src/cli/advised-access.ts';
+import type { Settings } from '../../../src/cli/settings.ts';
 import { plainPaint, signsFor } from '../../../src/cli/style.ts';
 import { type Checked, problemLines, problemsOf } from '../../../src/cli/views/terminal/problems.ts';
 import { findProblems } from '../../../src/cluster/health.ts';
@@ -6,15 +8,11 @@ import type { Topology } from '../../../src/cluster/topology.ts';
 import type { MovingSlots } from '../../../src/context/jobs/moving-slots.ts';
 import { clusterOf, idOf, topologyOf, viewOf } from '../../helpers/fakes/views.ts';
 
-const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true as string[] };
+const session = { width: 80, paint: plainPaint, signs: signsFor({}), isTerminal: true };
 
-function linesOf(
-  topology: Topology,
-  moves: readonly MovingSlots[] = [],
-  accessWords: string[] = [],
-): string[] {
+function linesOf(topology: Topology, moves: readonly MovingSlots[] = [], settings: Settings = {}): string[] {
   const look: Checked = { topology, findings: findProblems(topology), reports: [], moves };
-  return problemLines(problemsOf(look), { ...session, accessWords });
+  return problemLines(problemsOf(withAccess(look, { cluster: { addresses: [], settings } })), session);
 }
 
 /** Opens slots 0 to 99 between the first two masters, except every tenth. */
@@ -74,7 +72,7 @@ describe('problems on a terminal', () => {
   });
 
   it('show commands with the connection flags of this run', () => {
-    expect(linesOf(clusterOf(half), [], ['--tls'])).toContain(
+    expect(linesOf(clusterOf(half), [], { tls: true })).toContain(
       '  → Finish or cancel the move: trib fix 127.0.0.1:7001 --tls',
     );
   });

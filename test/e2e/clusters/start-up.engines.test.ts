@@ -28,7 +28,9 @@ describeOn(allEngines, (engine) => {
       await Promise.all(live.nodes.map((node) => node.kill()));
       const words = line
         .replace(/redis-(\d):6379/g, (_, index) => `localhost:${live.ports[index]}`)
-        .split(' ');
+        .split(' ')
+        // The test waits for a note, which --quiet leaves out.
+        .filter((word) => word !== '--quiet');
       const kills = seed % 2 === 0;
       // A creation sends three ADDSLOTS, six SET-CONFIG-EPOCH, fifteen MEET and three REPLICATE.
       const env = {

@@ -8,6 +8,8 @@ import { commands } from './commands.ts';
 
 it('The table has every command that connects to existing nodes', () => {
   const connecting = Object.entries(manifest.commands).filter(([, { flags }]) => 'proxy' in flags);
-  // resume runs a plan as apply does; tunnels.servers.test.ts has it.
-  expect(connecting.map(([name]) => name).sort()).toEqual([...Object.keys(commands), 'resume'].sort());
+  // resume runs a plan as apply does; tunnels.servers.test.ts has it. profile only saves the flag.
+  expect(connecting.map(([name]) => name).sort()).toEqual(
+    [...Object.keys(commands), 'resume', 'profile'].sort(),
+  );
 });
