@@ -11,11 +11,12 @@ export const plainPaint: Paint = (_, text) => text;
 
 /** Marks trib's own colour codes, as a further parameter, so that `printable` can tell them from those in text from outside. */
 const ownMark = `;${Math.floor(Math.random() * 2 ** 48)}m`;
-const ownCode = new RegExp(`(\u001b\\[\\d+)${ownMark}`);
+/** Codes that end a colour need no mark: they can hide nothing, and cli-table3 adds them. */
+const ownCode = new RegExp(`(\u001b\\[(?:\\d+(?=${ownMark})|39(?=m)|22(?=m)))(?:${ownMark}|m)`);
 
 const terminalPaint: Paint = (colour, text) => {
   const [on, off] = inspect.colors[colour] ?? [];
-  return text === '' ? '' : `\u001b[${on}${ownMark}${text}\u001b[${off}${ownMark}`;
+  return text === '' ? '' : `\u001b[${on}${ownMark}${text}\u001b[${off}m`;
 };
 
 /** Escapes all control characters but tabs, line ends and the colours of a Paint. Everything that is written passes here. */

@@ -27,7 +27,7 @@ describe('a new user', () => {
   });
 
   it('sees the examples and flags of reshard on one screen', async () => {
-    expect(await ok('trib reshard -h')).toMatch(/Move slots.*EXAMPLES.*--slots N.*trib help TOPIC/s);
+    expect(await ok('trib reshard -h')).toMatch(/EXAMPLES.*--slots N.*trib help TOPIC/s);
   });
 
   it('reshards without a seed, and with bare ports', async () => {

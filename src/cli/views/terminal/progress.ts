@@ -2,7 +2,6 @@
 
 import type { TribEvent } from '../../../context/events.ts';
 import { byteCount } from '../../../core/byte-count.ts';
-import { counted } from '../../../core/counted.ts';
 import type { SyncProgress } from '../../../plan/reports.ts';
 import { countMovedSlots } from '../../../plan/slots-of-plan.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
