@@ -19,6 +19,7 @@ import { failureOf, reportFailure } from './report-error.ts';
 import { type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
 import { asksForHelp, translateUsageError } from './usage-error.ts';
+import { marked } from './views/marks.ts';
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
@@ -62,6 +63,11 @@ export abstract class BareCommand extends Command {
       this.dialect,
     );
     if (cluster.origin !== undefined) writeCluster(session);
+    if (cluster.passedOver !== undefined) {
+      const name = `@${cluster.passedOver}`;
+      const text = `TRIB_CLUSTER is not used, because ${name} lists none of these addresses. To use it, add ${name}.`;
+      session.writeError(`${marked('warning', text, session)}\n`);
+    }
     return session;
   }
 

@@ -40,6 +40,11 @@ export class Journal {
     this.dir = folderOfTrib('XDG_STATE_HOME', env);
   }
 
+  /** The default folder for the progress of syncs. */
+  get syncDir(): string | undefined {
+    return this.dir && join(this.dir, 'sync');
+  }
+
   /** Returns the file, or the reason if it cannot be written. */
   async keep(
     plan: Plan,

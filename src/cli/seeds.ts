@@ -1,7 +1,10 @@
 /** Finds the cluster that a command line means: by its addresses, a profile, TRIB_CLUSTER, or the local cluster. */
+
 import { TribError } from '../core/errors.ts';
 import {
+  type Address,
   type Endpoint,
+  formatAddress,
   parseEndpoint,
   parseEndpoints,
   sameAddress,
@@ -16,6 +19,8 @@ export interface NamedCluster {
   readonly profile?: Profile | undefined;
   /** Present if no argument names the cluster. */
   readonly origin?: 'TRIB_CLUSTER' | 'trib up' | undefined;
+  /** The profile in TRIB_CLUSTER, if other addresses are used in its place. */
+  readonly passedOver?: string | undefined;
 }
 
 /** For commands that may do without a cluster. */
@@ -65,7 +70,10 @@ export async function takeCluster(
 export async function parseCluster(words: readonly string[]): Promise<NamedCluster> {
   const parts = words.flatMap(splitAddresses);
   const [name, other] = new Set(parts.filter(isProfileName));
-  if (name === undefined) return { seeds: parseEndpoints(words) };
+  if (name === undefined) {
+    await refuseBareName(parts);
+    return { seeds: parseEndpoints(words) };
+  }
   if (other !== undefined) throw new TribError('usage', `${name} and ${other} are two clusters; give one.`);
   const profile = await findProfile(name.slice(1));
   const further = parseEndpoints(parts.filter((part) => part !== name));
@@ -73,6 +81,21 @@ export async function parseCluster(words: readonly string[]): Promise<NamedClust
     profile,
     seeds: [...profile.addresses, ...further.filter((one) => !isAmong(profile.addresses, one))],
   };
+}
+
+/** Throws a TribError ("usage") for the name of a profile without its @. */
+async function refuseBareName([word = '', ...others]: readonly string[]): Promise<void> {
+  if (others.length > 0 || !/^[a-z][\w.-]*$/i.test(word)) return;
+  const profile = await findProfile(word).catch(ifTribError);
+  if (profile !== undefined)
+    throw new TribError('usage', `"${word}" is not an address of a node.`, {
+      hint: `Did you mean @${word}?`,
+    });
+}
+
+function ifTribError(error: unknown): undefined {
+  if (!(error instanceof TribError)) throw error;
+  return undefined;
 }
 
 async function findProfile(name: string): Promise<Profile> {
@@ -93,7 +116,7 @@ export async function impliedCluster({
   const ofEnvironment = await clusterOfEnvironment();
   // The credentials of TRIB_CLUSTER go only to addresses that it lists.
   if (addresses.length > 0 && !addresses.some((one) => isAmong(ofEnvironment?.seeds ?? [], one)))
-    return { seeds: addresses };
+    return { seeds: addresses, passedOver: ofEnvironment?.profile?.name };
   if (ofEnvironment !== undefined) return ofEnvironment;
   const ports = endpointsOf(names);
   if (!onlyReads && ports.length === 0) return undefined;
@@ -125,8 +148,7 @@ function unlessWrong<Result>(parse: () => Result): Result | undefined {
   try {
     return parse();
   } catch (error) {
-    if (!(error instanceof TribError)) throw error;
-    return undefined;
+    return ifTribError(error);
   }
 }
 
@@ -136,13 +158,20 @@ function noSeed(): TribError {
   });
 }
 
-/**
- * For commands that take their addresses from a file: the profile of an argument. TRIB_CLUSTER does not apply, because
- * the file names the cluster.
- */
+/** For commands that take their addresses from a file: the profile of an argument. */
 export async function takeProfile(
   words: readonly string[],
 ): Promise<{ readonly cluster: NamedCluster; readonly rest: readonly string[] }> {
   const names = words.filter((word) => isProfileName(word) && !/\.(?:ya?ml|json)$/i.test(word));
   return { cluster: await parseCluster(names), rest: words.filter((word) => !names.includes(word)) };
+}
+
+/** The profile for the nodes of a topology file: that of an argument, or of TRIB_CLUSTER if it lists one of them. */
+export async function clusterOfFile(
+  named: NamedCluster,
+  nodes: readonly { readonly address: Address }[],
+): Promise<NamedCluster> {
+  if (named.profile !== undefined) return named;
+  const implied = await impliedCluster({ nodes: nodes.map(({ address }) => formatAddress(address)) });
+  return implied?.profile === undefined ? { seeds: [], passedOver: implied?.passedOver } : implied;
 }

@@ -8,9 +8,10 @@ import type { Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
-import { refuseBesideJobs } from '../context/jobs/refuse-beside-jobs.ts';
+import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
 import { accountForKeys, withLosses } from './account/account.ts';
 import { sampleStayingKeys } from './account/staying-keys.ts';
 import { Claim } from './claim.ts';
@@ -43,6 +44,8 @@ export async function* runPlan(
   // Spares the operator a question whose answer the claim would overrule.
   if (!isDry && given.operation !== 'fix' && countMovedSlots(given) > 0)
     await refuseBesideJobs(context, topology);
+  if (stepsOf(given.steps, 'import-keys').some(({ copy }) => !copy))
+    await refuseBesideSync(context, topology);
 
   const inspector = new Inspector(context);
   const early = await completePlan(given, topology, inspector, context);

@@ -28,6 +28,17 @@ export async function refuseBesideJobs(context: JobContext, topology: Topology):
   if (jobs.length > 0) throw jobsRunning(jobs, topology, context.clock.nowMs());
 }
 
+/** Throws a TribError ("unsafe") if a sync writes to the cluster: it would repeat the deletions of an import there. */
+export async function refuseBesideSync({ pool, clock }: JobContext, topology: Topology): Promise<void> {
+  const sync = (await askJobs(pool, answeringMasters(topology), clock)).find(
+    ({ job }) => job.operation === 'sync',
+  );
+  if (sync === undefined) return;
+  throw new TribError('unsafe', `*** ${describeJob(sync.job, clock.nowMs())}`, {
+    hint: 'Nothing was changed. An import deletes the keys on its source, and a sync from there would delete them in the cluster too. Stop the sync, or add --copy.',
+  });
+}
+
 export function jobsRunning(jobs: readonly Answer[], topology: Topology, nowMs: number): TribError {
   const seed = seedsOf(topology);
   return new Conflict(jobs.map(({ job }) => `*** ${describeJob(job, nowMs)}`).join('\n'), {

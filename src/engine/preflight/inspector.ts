@@ -12,7 +12,7 @@ import type { Plan, Step } from '../../plan/plan.ts';
 import { outsidersOf } from '../../plan/steps/kinds.ts';
 import { type End, idsOf } from '../../plan/steps/step-kind.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { poolOfSource } from '../../steps/import-keys/source.ts';
+import { askSourceInfo, poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askServer } from './ask-server.ts';
@@ -65,6 +65,9 @@ export class Inspector {
       for (const { source } of planned)
         if (source?.id === '' && !external.has(nameOf(source)))
           external.set(nameOf(source), await serverOfPlan(sources, source.address, source.externalId));
+      // A refused login to the source must name the flags of the source.
+      if (plan.operation === 'import')
+        for (const source of external.values()) await askSourceInfo(sources, source);
       const routes = await askRoutes(planned, answers, connect);
       for (const { id, address, info } of serversOf(routes))
         connect({ id, address }).allowance.limit = spareConnections(info);

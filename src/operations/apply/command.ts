@@ -17,7 +17,7 @@ import { nameOfFile, readNamedFile } from '../../cli/named-file.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { type RestartFlags, restartFlags } from '../../cli/restart-flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { type NamedCluster, parseCluster } from '../../cli/seeds.ts';
+import { clusterOfFile, type NamedCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
 import type { Layout } from '../../cluster/layout.ts';
@@ -27,6 +27,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
+import { endingEarlierSyncs } from '../import/earlier-syncs.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { parseTopologyFile } from '../topology/file.ts';
 import { output } from '../topology/lines.ts';
@@ -73,7 +74,7 @@ export class Apply extends TribCommand {
         `--FLAG only works with plans, and ${file} is a topology file`,
       );
       const layout = await parseTopologyFile(text, nameOfFile(file));
-      const session = await this.session(flags, named);
+      const session = await this.session(flags, await clusterOfFile(named, layout.nodes));
       await refuseOtherCluster(layout.nodes, nameOfFile(file), session);
       return applyTopology(layout, flags, session);
     }
@@ -148,5 +149,5 @@ export async function applyPlan(
     flags,
     question: 'Do you want to run this plan?',
   });
-  await runner.run(withSlotsLeft(apply({ ...runner.options, ...means, plan, seeds })));
+  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...runner.options, ...means, plan, seeds }))));
 }

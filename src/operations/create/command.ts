@@ -7,7 +7,7 @@ import { approvesAll } from '../../cli/environment.ts';
 import { type FlagsOf, planFlags, waitForNodesFlags, wholeNumber } from '../../cli/flags.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
-import { parseCluster, takeProfile } from '../../cli/seeds.ts';
+import { clusterOfFile, parseCluster, takeProfile } from '../../cli/seeds.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement.ts';
 import { counted } from '../../core/counted.ts';
@@ -60,7 +60,8 @@ export class Create extends TribCommand {
     const { cluster: named, rest } = await takeProfile(words);
     const [file = ''] = rest;
     const layout = isTopologyFile(rest) ? await layoutFor(file, flags) : undefined;
-    const cluster = layout === undefined ? await parseCluster(words) : named;
+    const cluster =
+      layout === undefined ? await parseCluster(words) : await clusterOfFile(named, layout.nodes);
     const given = cluster.seeds;
     const session = await this.session(flags, cluster);
     if (layout !== undefined) await refuseOtherCluster(layout.nodes, file, session);

@@ -3,7 +3,7 @@
 import { TribCommand } from '../../cli/base-command.ts';
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
-import { takeProfile } from '../../cli/seeds.ts';
+import { clusterOfFile, takeProfile } from '../../cli/seeds.ts';
 import { TribError } from '../../core/errors.ts';
 import { diffOutput } from '../topology/lines.ts';
 import { layoutIn } from '../topology/read-file.ts';
@@ -26,7 +26,7 @@ export class Diff extends TribCommand {
     const [file, ...others] = rest;
     if (file === undefined || others.length > 0) throw new TribError('usage', 'Expected one topology FILE.');
     const layout = await layoutIn(file);
-    const session = await this.session(flags, cluster);
+    const session = await this.session(flags, await clusterOfFile(cluster, layout.nodes));
     await refuseOtherCluster(layout.nodes, file, session);
     const runner = new Runner(session, { output: diffOutput });
     await runner.run(diff({ ...runner.options, layout }));

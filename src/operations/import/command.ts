@@ -14,6 +14,7 @@ import { warnOfStray } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { formatAddress, parseEndpoint } from '../../protocol/text/addresses.ts';
+import { endingEarlierSyncs } from './earlier-syncs.ts';
 import { output } from './lines.ts';
 import { importKeys } from './run.ts';
 
@@ -74,12 +75,14 @@ export class Import extends TribCommand {
     const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
     const runner = new Runner(session, { output, flags, question: 'Do you want to import these keys?' });
     await runner.run(
-      importKeys({
-        ...runner.options,
-        ...{ seeds, source, fromDb, moveOptions },
-        fromMaster: flags['from-master'],
-        copy: flags.copy,
-      }),
+      endingEarlierSyncs(
+        importKeys({
+          ...runner.options,
+          ...{ seeds, source, fromDb, moveOptions },
+          fromMaster: flags['from-master'],
+          copy: flags.copy,
+        }),
+      ),
     );
   }
 }

@@ -1,7 +1,8 @@
 /** Compares the unfinished plans of this machine with their clusters. */
+
+import type { Access } from '../../cli/connection.ts';
 import type { Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
-import type { Session } from '../../cli/session.ts';
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
@@ -38,14 +39,14 @@ function beside(entry: Unfinished, topology: Topology | undefined): Candidate {
 export async function ofCluster(
   plans: readonly Unfinished[],
   seeds: readonly Endpoint[],
-  session: Session,
+  access: Access,
 ): Promise<Candidate[]> {
   // If the given node has failed, query the other nodes of its plan.
   const names = new Set(seeds.map(formatAddress));
   const others = plans
     .map(({ plan }) => addressesIn(plan))
     .filter((addresses) => addresses.some((address) => names.has(formatAddress(address))));
-  const topology = await topologyOf([...seeds, ...others.flat()], session);
+  const topology = await topologyOf([...seeds, ...others.flat()], access);
   const ids = new Set(topology?.nodes.map(({ id }) => id));
   return plans
     .filter(({ plan }) => nodesInPlan(plan).some(({ id }) => ids.has(id)))
@@ -55,13 +56,13 @@ export async function ofCluster(
 /** Compares each plan with its own cluster, if that answers. */
 export async function besideTheirClusters(
   plans: readonly Unfinished[],
-  sessionFor: (plan: Plan) => Promise<Session>,
+  accessFor: (plan: Plan) => Promise<Access>,
 ): Promise<Candidate[]> {
   return Promise.all(
     plans.map(async (entry) => {
       const nodes = nodesInPlan(entry.plan);
-      const topology = await sessionFor(entry.plan)
-        .then((session) => topologyOf(session.cluster.profile?.addresses ?? addressesIn(entry.plan), session))
+      const topology = await accessFor(entry.plan)
+        .then((access) => topologyOf(access.cluster.profile?.addresses ?? addressesIn(entry.plan), access))
         .catch(ifFailed(undefined));
       const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
       return beside(entry, isSame ? topology : undefined);
@@ -73,7 +74,7 @@ function addressesIn(plan: Plan): Address[] {
   return [plan.seed, ...(plan.listed ?? []), ...nodesInPlan(plan).map(({ address }) => address)];
 }
 
-async function topologyOf(seeds: readonly Address[], { connection }: Session): Promise<Topology | undefined> {
+async function topologyOf(seeds: readonly Address[], { connection }: Access): Promise<Topology | undefined> {
   for await (const event of surveyCluster({ seeds, ...connection })) {
     if (event.type === 'surveyed') return event.topology;
   }

@@ -3,6 +3,7 @@
 import { boolean } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
+import { type Access, accessOf } from '../../cli/connection.ts';
 import { approvesAll } from '../../cli/environment.ts';
 import { type ChangeFlags, changeFlags, dataLossFlags, guardFlags } from '../../cli/flags.ts';
 import { Journal, type Unfinished } from '../../cli/journal.ts';
@@ -53,26 +54,22 @@ export class Resume extends TribCommand {
     const { seeds } = cluster;
     const session = await this.session(flags, cluster, { source: noCluster, sharesTls: true });
     // Each profile gets only its own credentials.
-    const sessionFor = async (plan: Plan): Promise<Session> =>
-      plan.sourceProfile === undefined && (plan.profile === undefined || seeds.length > 0)
-        ? session
-        : this.session(flags, ...(await clustersOfPlan(plan, { ...cluster, origin: undefined })));
+    const hasOwnAccess = ({ profile, sourceProfile }: Plan): boolean =>
+      sourceProfile !== undefined || (profile !== undefined && seeds.length === 0);
+    const clustersOf = (plan: Plan) => clustersOfPlan(plan, { ...cluster, origin: undefined });
+    const accessFor = async (plan: Plan): Promise<Access> =>
+      hasOwnAccess(plan) ? accessOf(flags, ...(await clustersOf(plan))) : session;
     const all = journal.unfinished();
     for (const file of journal.unreadable())
       session.writeError(
         `Skipping ${file}, which this trib cannot read as a plan. For the reason: ${commandLine`trib apply ${file} --dry-run`}\n`,
       );
     const found =
-      seeds.length === 0 ? await besideTheirClusters(all, sessionFor) : await ofCluster(all, seeds, session);
+      seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
     if (flags.forget) {
       if (found.length === 0) throw nothingToResume([], seeds.length > 0);
       if (seeds.length === 0 && found.length > 1) throw severalPlans(found);
-      for (const { file } of found) journal.forget(file);
-      const deleted = found.map(({ plan }) => plan.operation);
-      if (session.mode === 'human')
-        session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
-      else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
-      return;
+      return forget(found, journal, session);
     }
     const done = found.filter(isDone);
     for (const { file } of done) journal.remove(file);
@@ -81,8 +78,19 @@ export class Resume extends TribCommand {
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
     if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
-    await applyPlan(chosen, flags, await sessionFor(chosen.plan));
+    const own = hasOwnAccess(chosen.plan)
+      ? await this.session(flags, ...(await clustersOf(chosen.plan)))
+      : session;
+    await applyPlan(chosen, flags, own);
   }
+}
+
+function forget(found: readonly Candidate[], journal: Journal, session: Session): void {
+  for (const { file } of found) journal.forget(file);
+  const deleted = found.map(({ plan }) => plan.operation);
+  if (session.mode === 'human')
+    session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
+  else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
 }
 
 /** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */
@@ -152,10 +160,11 @@ function describe(candidate: Candidate): string {
 }
 
 function nameOf({ plan, begunMs }: Unfinished): string {
-  if (begunMs === undefined) return plan.operation;
+  const name = plan.profile === undefined ? plan.operation : `${plan.operation} on @${plan.profile}`;
+  if (begunMs === undefined) return name;
   const begun = new Date(begunMs);
   const two = (part: number): string => String(part).padStart(2, '0');
   const date = `${begun.getFullYear()}-${two(begun.getMonth() + 1)}-${two(begun.getDate())}`;
   const time = `${two(begun.getHours())}:${two(begun.getMinutes())}`;
-  return `${plan.operation}, started ${date} ${time} (${roughly(Date.now() - begunMs)} ago)`;
+  return `${name}, started ${date} ${time} (${roughly(Date.now() - begunMs)} ago)`;
 }

@@ -1,6 +1,6 @@
 /** `trib sync`: copies a live data set to another cluster. */
 
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { boolean, string } from '@oclif/core/flags';
 import { commandWithAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
@@ -82,9 +82,8 @@ export class Sync extends TribCommand {
     const given = { source: source.seeds, fromMaster: flags['from-master'] };
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
-    const { dir } = new Journal();
     const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
-    const stateDir = ownDir ?? (dir && join(dir, 'sync'));
+    const stateDir = ownDir ?? new Journal().syncDir;
     const question = flags.cutover
       ? 'Do you want to sync, then stop all writes on the source?'
       : 'Do you want to sync these keys?';

@@ -49,7 +49,7 @@ export class Verify extends TribCommand {
     const cluster = await clusterOf(words, { onlyReads: true });
     const { seeds } = cluster;
     const { from = '' } = flags;
-    const isFolder = from !== '' && (existsSync(from) || !(from.includes(':') || isProfileName(from)));
+    const isFolder = from !== '' && (existsSync(from) || !(/:|^\d{1,5}$/.test(from) || isProfileName(from)));
     const source = isFolder ? undefined : await sourceOf(flags);
     if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
     const request = {

@@ -114,6 +114,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
     const layout = join(dir, 'layout.yaml');
     writeFileSync(layout, await ok('export', '@prod'));
     await ok('diff', layout, '@prod');
+    expectSuccess(await trib(['diff', layout], { env: { TRIB_CLUSTER: '@prod' } }), 'diff with TRIB_CLUSTER');
     await ok('apply', layout, '@prod', '--yes');
     await ok('restart', '@prod', '--dry-run', '--allow-downtime', '--allow-data-loss');
   });
@@ -143,8 +144,24 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
     await ok('reshard', '@prod', '--range', '1', '--to', String(ports[1]), '--dry-run', '--plan', plan);
     expect(JSON.parse(readFileSync(plan, 'utf8')).profile).toBe('prod');
     await ok('apply', plan, '--yes');
-    const move = ['reshard', '@prod', '--range', '0,2-3000', '--to', at(1), '--yes', '--rate', '100'];
-    const { stderr } = await signalled(move, 'SIGINT', (stdout) => stdout.includes('Moving slot 0 from 127'));
+    const move = [
+      'reshard',
+      '@prod',
+      '--range',
+      '0,2-5000',
+      '--to',
+      at(1),
+      '--yes',
+      '--rate',
+      '50',
+      '--pipeline',
+      '5',
+    ];
+    const { stderr } = await signalled(
+      move,
+      'SIGINT',
+      async () => Number((await cli(1, ['cluster', 'countkeysinslot', '0'])).stdout) > 0,
+    );
     expect(stderr).toContain('To continue:\n  trib resume @prod --yes\n');
     await ok('resume', '--yes');
   });
