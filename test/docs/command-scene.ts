@@ -102,10 +102,8 @@ export const commandScene: Scene = {
     },
     'trib replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010': { ids: { '8f30': '127.0.0.1:7001' } },
     'trib replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes': { fresh: ['127.0.0.1:7010'] },
+    'trib reshard --from 7000 --to 7001 --slots 100': withMasters,
     'trib reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096': withMasters,
-    'trib reshard 127.0.0.1:7000 --from 5b2c,10a4 --to 8f30 --slots 100 --yes': {
-      ids: { '5b2c': '127.0.0.1:7000', '10a4': '127.0.0.1:7001', '8f30': '127.0.0.1:7002' },
-    },
     'trib restart 10.0.0.1:6379 --dry-run': { fresh: remote, before: [createCluster(remote, 1)] },
     'trib restore /var/lib/redis 127.0.0.1:7000 --only-db0 --yes': {
       before: ['mkdir -p /var/lib/redis', 'cp backups/today/*.rdb /var/lib/redis'],

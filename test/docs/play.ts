@@ -22,7 +22,8 @@ export class Player {
     if (step.printedBy !== undefined) await this.#comparePrinted(text, step.printedBy);
     else if (language !== 'console') for (const line of step.run ?? []) await this.#succeed(line);
     else if (step.until !== undefined) await this.#playUntil(text, step.until, step);
-    else if (output !== '') await this.#compareScreen(text, output, step.code ?? 0);
+    else if (text.endsWith(' &')) await this.#shell.start(text.slice(0, -2), /^/);
+    else if (output !== '') await this.#compareScreen(text, output, step);
     else await this.#succeed(text, step.input, step.code);
   }
 
@@ -35,6 +36,7 @@ export class Player {
       await (typeof line === 'string' ? this.#succeed(line) : this.#startJob(line));
     if (step.finishesJob) expect(await this.#job?.ended).toMatchObject({ code: 0 });
     for (const [address, other] of Object.entries(step.alias ?? {})) shell.alias(address, other);
+    if (step.restarts) shell.keepPortsOnce();
     if (step.moves !== undefined) await shell.restartAt(...step.moves);
     for (const [word, value] of Object.entries(step.words ?? {})) shell.words.set(word, value);
     for (const [word, address] of Object.entries(step.ids ?? {}))
@@ -59,14 +61,22 @@ export class Player {
     expect([0, 130], stderr).toContain(code);
   }
 
-  /** Compares the output on the page with the first lines on a terminal, regardless of line breaks and durations. */
-  async #compareScreen(text: string, output: string, code: number): Promise<void> {
-    const { env } = this.#shell;
-    const terminal = await openTerminal({ columns: 200, env });
+  /**
+   * Compares the output on the page with the first lines on a terminal, regardless of line breaks, colours, durations
+   * and node IDs. "..." on the page stands for any text.
+   */
+  async #compareScreen(text: string, output: string, { code = 0, varies = [] }: Step): Promise<void> {
+    const { env, dir } = this.#shell;
+    const terminal = await openTerminal({ columns: 200, env: { ...env, NO_COLOR: '1' } });
     try {
+      await terminal.run(`cd '${dir}'`);
       const screen = await terminal.run(await this.#shell.translate(text));
       const shown = this.#shell.original(screen.slice(screen.indexOf('\n') + 1));
-      expect(inOneLine(shown).slice(0, inOneLine(output).length)).toBe(inOneLine(output));
+      const parts = inOneLine(output, varies).split('...');
+      const pattern = parts.map((part) => part.trim().replace(/[^\w ]/g, '\\$&')).join('.*');
+      expect(inOneLine(shown, varies), `The page shows:\n${output}\nThe terminal shows:\n${shown}\n`).toMatch(
+        new RegExp(`^${pattern}`),
+      );
       expect(terminal.exitCode()).toBe(code);
     } finally {
       await terminal.close();
@@ -96,9 +106,11 @@ export class Player {
   }
 }
 
-function inOneLine(text: string): string {
-  return text
+function inOneLine(text: string, varies: readonly RegExp[]): string {
+  return varies
+    .reduce((steady, pattern) => steady.replace(pattern, 'N'), text)
+    .replace(/\b[\da-f]{8}(?= +(?:master|replica)\b)/g, 'ID')
     .replace(/\s+/g, ' ')
-    .replace(/ in [\d.]+ m?s\b/g, ' in some time')
+    .replace(/ (in|after) [\d.]+ m?s\b/g, ' $1 some time')
     .trim();
 }

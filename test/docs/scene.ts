@@ -27,7 +27,11 @@ export interface Step {
   readonly words?: Readonly<Record<string, string>>;
   /** Restarts the nodes of the first addresses at the second ones. */
   readonly moves?: readonly [from: readonly string[], to: readonly string[]];
+  /** This `trib up` restarts nodes of the previous one, so it keeps their ports. */
+  readonly restarts?: boolean;
 
+  /** Parts of the output that differ between runs, besides durations and node IDs. Patterns need the flag g. */
+  readonly varies?: readonly RegExp[];
   /** What is typed in. Default: "yes". */
   readonly input?: string;
   /** Default: 0. */

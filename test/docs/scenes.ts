@@ -9,6 +9,7 @@ import {
   reshardSlot5,
   type Scene,
 } from './scene.ts';
+import { tutorialScene } from './tutorial-scene.ts';
 
 const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
 const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
@@ -303,6 +304,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
   },
 
   'docs/commands.md': commandScene,
+  'docs/tutorial.md': tutorialScene,
 };
 
 export function isNotRun(page: string, key: string): boolean {

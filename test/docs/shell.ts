@@ -26,6 +26,18 @@ const project = resolve(import.meta.dirname, '../..');
 
 const addressPattern = /(?<![\d.])(\d+\.\d+\.\d+\.\d+)([: ])(\d{2,5})(?![\d.])/g;
 
+/**
+ * A port without a host in a trib command: any number after a flag that names nodes, and elsewhere the ports that pages
+ * use, so that counts and timeouts stay as they are.
+ */
+const barePortPattern = new RegExp(
+  String.raw`(?<=\btrib [^|;&\n]*)(?:${[
+    String.raw`(?<=--(?:from|to|master-id)[ =](?:\S+,)?)\d{4,5}`,
+    String.raw`(?<=[ ,=])(?<!(?:-port|-p|\.\d+)[ =])(?:7\d{3}|2?6379)`,
+  ].join('|')})(?=$|[\s,=;)])`,
+  'g',
+);
+
 export class DocShell {
   readonly dir = mkdtempSync(join(tmpdir(), 'trib-docs-'));
   /** Files by name, with the addresses of the page. They are written whenever a line mentions them. */
@@ -41,6 +53,7 @@ export class DocShell {
   readonly #running = new Set<Running>();
   /** The --dir of each `trib up`, or "". */
   readonly #clusters = new Set<string>();
+  #keepsPorts = false;
 
   constructor(engine: TestEngine) {
     this.#engine = engine;
@@ -112,6 +125,11 @@ export class DocShell {
     }
   }
 
+  /** Gives the next `trib up` the ports of the previous one. */
+  keepPortsOnce(): void {
+    this.#keepsPorts = true;
+  }
+
   /** Lets an address stand for the same server as another. */
   alias(address: string, other: string): void {
     this.#ports.set(address, this.#ports.get(other) ?? 0);
@@ -120,11 +138,13 @@ export class DocShell {
   /** Returns a text of the page with the addresses, ports and paths that stand for those on the page. */
   async translate(text: string): Promise<string> {
     let line = await this.#reservePorts(this.#replaceWords(text));
-    const addresses = new Set(
-      [...line.matchAll(addressPattern)].map(([, host, , port]) => `${host}:${port}`),
-    );
+    const addresses = new Set([
+      ...[...line.matchAll(addressPattern)].map(([, host, , port]) => `${host}:${port}`),
+      ...[...line.matchAll(barePortPattern)].map(([port]) => `127.0.0.1:${port}`),
+    ]);
     await Promise.all([...addresses].map((address) => this.#portOf(address)));
     line = line
+      .replace(barePortPattern, (port) => String(this.#ports.get(`127.0.0.1:${port}`)))
       .replace(addressPattern, (_, host, colon, port) => {
         return `127.0.0.1${colon}${this.#ports.get(`${host}:${port}`)}`;
       })
@@ -163,6 +183,10 @@ export class DocShell {
     let line = up && !text.includes('--port') ? text.replace('trib up', 'trib up --port 7000') : text;
     for (const [words, flag, number] of line.matchAll(/(--(?:tls-)?port) (\d+)/g)) {
       if (number === '0') continue;
+      if (up && this.#keepsPorts) {
+        this.#keepsPorts = false;
+        return line.replace(words, `${flag} ${this.#ports.get(`127.0.0.1:${number}`) ?? 0}`);
+      }
       const masters = Number(/--masters (\d+)/.exec(line)?.[1] ?? 3);
       const replicas = Number(/--replicas (\d+)/.exec(line)?.[1] ?? 1);
       const sentinels = up && text.includes('--sentinel') ? 3 : 0;

@@ -1,0 +1,27 @@
+/** The scene of docs/tutorial.md. The page starts all its servers itself. */
+import type { Scene } from './scene.ts';
+
+const pids = /(?<= ok +)\d+(?= {2})/g;
+/** A rebalance raises the epoch of its target once or several times. */
+const epochs = /(?<= {2})\d+$/gm;
+const sizes = /\d+ bytes/g;
+
+const pidOf7002 = `"$(redis-cli -p 7002 info server | sed -n 's/^process_id:\\([0-9]*\\).*/\\1/p')"`;
+const hasHighestEpoch = (address: string): string =>
+  `redis-cli -p 7000 cluster nodes | grep master | sort -n -k 7 | tail -n 1 | grep ${address}@`;
+
+export const tutorialScene: Scene = {
+  engine: 'bundled',
+  steps: {
+    'trib up --detach': { varies: [pids] },
+    'trib locate key:24': { varies: [sizes] },
+    // The table has the key counts of replicas, which follow their masters asynchronously.
+    'trib nodes': { before: ['trib wait --for converged,replicas'] },
+    'trib status': { varies: [pids] },
+    'kill -9 PID': { words: { PID: pidOf7002 } },
+    'trib nodes @local': { varies: [epochs] },
+    'trib up --detach --quiet': { before: [hasHighestEpoch('127.0.0.1:7003')], restarts: true },
+    'trib locate key:3': { varies: [sizes] },
+    'trib check': { code: 1 },
+  },
+};
