@@ -102,6 +102,7 @@ export const commandScene: Scene = {
     },
     'trib replace-node 127.0.0.1:7000 8f30 127.0.0.1:7010': { ids: { '8f30': '127.0.0.1:7001' } },
     'trib replace-node 127.0.0.1:7000 127.0.0.1:7002 127.0.0.1:7010 --yes': { fresh: ['127.0.0.1:7010'] },
+    'trib reshard --from 7000 --to 7001 --slots 100': withMasters,
     'trib reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096': withMasters,
     'trib check @prod': { before: ['trib profile add prod 127.0.0.1:7000'] },
     'trib restart 10.0.0.1:6379 --dry-run': { fresh: remote, before: [createCluster(remote, 1)] },

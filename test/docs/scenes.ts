@@ -9,6 +9,7 @@ import {
   reshardSlot5,
   type Scene,
 } from './scene.ts';
+import { tutorialScene } from './tutorial-scene.ts';
 
 const restartBySsh = `trib restart 10.0.0.1:6379 --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart redis'`;
 const needsMachines = 'needs other machines; test/operations/restart.test.ts runs a local command';
@@ -48,11 +49,6 @@ export const notRun: readonly (readonly [page: string, example: string, reason: 
     'docs/commands.md',
     "trib profile add prod 10.0.0.1:6379,10.0.0.2:6379 --tls --cacert ca.crt --user ops --pass-command 'pass show redis'",
     needsCertificates,
-  ],
-  [
-    'docs/commands.md',
-    'trib reshard --from 7000 --to 7001 --slots 100',
-    'is run by test/cli/habits.servers.test.ts',
   ],
   ['docs/upgrades.md', restartBySsh, needsMachines],
   ['docs/commands.md', restartBySsh, needsMachines],
@@ -317,6 +313,7 @@ export const scenes: Readonly<Record<string, Scene>> = {
   },
 
   'docs/commands.md': commandScene,
+  'docs/tutorial.md': tutorialScene,
 };
 
 export function isNotRun(page: string, key: string): boolean {
