@@ -25,14 +25,15 @@ export { commands };
 /** `root` is the folder of this package. Exits the process after all output is written. */
 export async function main(root: string): Promise<void> {
   const words = process.argv.slice(2);
-  if (commandFirst(words, valuedConnectionFlags)[0] === 'sync') surviveHangup();
+  const ordered = commandFirst(words, Object.keys(commands), valuedConnectionFlags);
+  if (ordered[0] === 'sync') surviveHangup();
   guardStreams();
   reportCrashes(words);
   try {
     const { argv, dialect }: Translation = isRedisCli(words)
       ? await ofRedisCli(words)
       : {
-          argv: translateRedisTrib(commandFirst(words, valuedConnectionFlags), process.stdin.isTTY === true),
+          argv: translateRedisTrib(ordered, process.stdin.isTTY === true),
         };
     if (argv.length > 0 || words.length === 0) await runCommand(argv, root, dialect);
   } catch (error) {
@@ -65,8 +66,8 @@ async function runCommand(
   const end = argv.indexOf('--');
   const words = end < 0 ? argv : argv.slice(0, end);
   const [name = '--help', ...rest] = argv;
-  if (name === 'help' || name === '-h' || name === '--help' || words.includes('--help'))
-    return help(words, root);
+  const isHelp = name === 'help' || name === '--help' || (name === '-h' && words.length <= 2);
+  if (isHelp || words.includes('--help')) return help(words, root);
   const load = Object.hasOwn(commands, name) ? commands[name as keyof typeof commands] : undefined;
   if (load === undefined) throw unknownCommand(name);
   const Found: Command.Class = await load();
@@ -94,7 +95,8 @@ async function allInput(): Promise<string> {
 
 /** `trib help COMMAND` has more than `trib COMMAND --help`. */
 async function help(words: readonly string[], root: string): Promise<void> {
-  const name = words.find((word) => word !== 'help' && !word.startsWith('-'));
+  const [first] = words.filter((word) => !['help', '-h', '--help'].includes(word));
+  const name = first?.startsWith('-') ? undefined : first;
   const { showHelp } = await import('./cli/help.ts');
   if (!(await showHelp(name, root, words[0] === 'help'))) throw unknownCommand(name ?? '');
 }

@@ -77,15 +77,12 @@ export function flagHints(unknown: readonly string[], known: readonly string[]):
 }
 
 /** Moves flags from before the command behind it, as in `trib --tls check`. `valued`: the flags that take a value. */
-export function commandFirst(words: readonly string[], valued: ReadonlySet<string>): readonly string[] {
-  let at = 0;
-  for (let word = words[0]; word?.startsWith('-') && word !== '--'; word = words[at])
-    at += valued.has(word) || (addressFlags.includes(word) && !isHelp(words, at)) ? 2 : 1;
-  const name = words[at];
-  return name === undefined ? words : [name, ...words.toSpliced(at, 1)];
-}
-
-/** `trib -h reshard` asks for help; `trib -h HOST check` does not. */
-function isHelp(words: readonly string[], at: number): boolean {
-  return words[at] === '-h' && words.length <= at + 2;
+export function commandFirst(
+  words: readonly string[],
+  commands: readonly string[],
+  valued: ReadonlySet<string>,
+): readonly string[] {
+  if (!words[0]?.startsWith('-')) return words;
+  const at = words.findIndex((word, index) => commands.includes(word) && !valued.has(words[index - 1] ?? ''));
+  return at < 0 ? words : [...words.slice(at, at + 1), ...words.toSpliced(at, 1)];
 }
