@@ -41,3 +41,15 @@ it('an import is refused while a sync runs', async () => {
     await sync.ended;
   }
 });
+
+it('an import warns of a sync from its source to another cluster', async () => {
+  const other = await startCluster(3, { engine: 'bundled' });
+  try {
+    await trib([...words('sync').with(1, other.addresses[0] ?? ''), '--once']);
+    expect((await trib([...words('import'), '--dry-run'])).stdout).toContain(
+      'has synced that source to another cluster',
+    );
+  } finally {
+    await other.stop();
+  }
+});

@@ -64,7 +64,7 @@ export class Call extends TribCommand {
     if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
     const session = await this.session(flags, cluster);
     if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) {
-      const shown = redact(withoutPasswords(command).join(' '), [
+      const shown = redact(withoutPasswords(command).map(withoutPassFlag).join(' '), [
         session.connection.credentials?.password ?? '',
       ]);
       session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
@@ -75,6 +75,13 @@ export class Call extends TribCommand {
       call({ ...runner.options, seeds, command, only, master: flags.master, timeoutMs: flags.timeout }),
     );
   }
+}
+
+/** A password flag after the command belongs to the command, but is probably misplaced. */
+function withoutPassFlag(word: string, index: number, words: readonly string[]): string {
+  return ['-a', '--pass'].includes(words[index - 1] ?? '')
+    ? '***'
+    : word.replace(/^--pass=.*/s, '--pass=***');
 }
 
 /** The command as it is shown, with *** in place of passwords. */

@@ -43,7 +43,10 @@ export async function ofCluster(
 ): Promise<Candidate[]> {
   // If the given node has failed, query the other nodes of its plan.
   const names = new Set(seeds.map(formatAddress));
+  // The credentials of a profile do not go to the nodes in the plans of other clusters.
+  const { profile } = access.sides.cluster;
   const others = plans
+    .filter(({ plan }) => profile === undefined || plan.profile === profile.name)
     .map(({ plan }) => addressesIn(plan))
     .filter((addresses) => addresses.some((address) => names.has(formatAddress(address))));
   const topology = await topologyOf([...seeds, ...others.flat()], access);

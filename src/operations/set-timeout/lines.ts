@@ -22,7 +22,8 @@ export const output: Output = {
       const to = steps[0]?.kind === 'set-node-timeout' ? ` to ${steps[0].timeoutMs} ms` : '';
       return { heading: `Set the node timeout of ${counted(steps.length, 'node')}${to}` };
     },
-    ending: (_, steps) => `Set the node timeout of ${counted(steps.length, 'node')} in`,
+    ending: ({ ok }, steps) =>
+      `${ok ? 'Set' : 'Could not set'} the node timeout of ${ok ? '' : 'some of '}${counted(steps.length, 'node')} in`,
     // The last line reports success for all nodes.
     on: { replied: ({ ok }) => (ok ? [] : undefined) },
   },

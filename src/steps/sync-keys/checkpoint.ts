@@ -205,23 +205,18 @@ export function releaseCutovers(place: StatePlace, names: readonly string[]): vo
       markReleased(place.stateDir as string, saved);
 }
 
-/**
- * Deletes the progress of syncs from a server to the cluster of these nodes, unless they came to a cutover. Returns
- * their number. Throws the system's error.
- */
-export function forgetSyncs(
+/** The syncs from a server that have come to no cutover. `forget` deletes the progress, and throws the system's error. */
+export function syncsFrom(
   dir: string,
-  source: { readonly id: string; readonly address: Address },
-  targetIds: readonly string[],
-): number {
-  const found = readAll(dir).all.filter(
-    (saved) =>
-      saved.cutover === undefined &&
-      saved.target.some((name) => targetIds.includes(name)) &&
-      relationTo(saved, [source.id], [formatAddress(source.address)]) !== 'other',
-  );
-  for (const { name } of found) rmSync(join(dir, name), { force: true });
-  return found.length;
+  runId: string,
+  address: Address,
+): { readonly target: readonly string[]; forget(): void }[] {
+  return readAll(dir)
+    .all.filter(
+      (saved) =>
+        saved.cutover === undefined && relationTo(saved, [runId], [formatAddress(address)]) !== 'other',
+    )
+    .map(({ target, name }) => ({ target, forget: () => rmSync(join(dir, name), { force: true }) }));
 }
 
 function addressesOf({ source, fromMaster }: SourceAddress, data: DataSet | undefined): string[] {
