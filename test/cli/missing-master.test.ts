@@ -12,8 +12,8 @@ beforeAll(async () => {
 });
 afterAll(() => live.stop());
 
-it('info says which master it has not counted', async () => {
-  expect((await run('info')).stderr).toContain(`Master ${live.addresses[2]} does not answer`);
+it.each(['info', 'slots'])('%s says which master does not answer', async (name) => {
+  expect((await run(name)).stderr).toContain(`Master ${live.addresses[2]} does not answer`);
 });
 
 it('set-timeout --quiet does not claim all nodes', async () => {
@@ -22,6 +22,10 @@ it('set-timeout --quiet does not claim all nodes', async () => {
     1,
     expect.stringContaining('Could not set the node timeout of some of 3 nodes'),
   ]);
+});
+
+it('call warns of a flag that follows the command', async () => {
+  expect((await run('call', 'echo', '--quiet')).stderr).toContain('--quiet follows the command');
 });
 
 it('call does not print a password that follows the command', async () => {

@@ -6,6 +6,7 @@ import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
+import { marked } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
@@ -23,6 +24,9 @@ const ownFlags = new Set([
   '--sentinels',
   '--help',
 ]);
+
+/** They have always belonged to the command if they follow it. */
+const misplacedFlags = ['--quiet', '-q', '--pass', '--pass-command'];
 
 export class Call extends TribCommand {
   static override summary = 'Run a command on every node.';
@@ -68,6 +72,13 @@ export class Call extends TribCommand {
         session.connection.credentials?.password ?? '',
       ]);
       session.write(`${session.paint('bold', '>>> Calling')} ${shown}\n`);
+    }
+    const misplaced = this.argv.includes('--')
+      ? undefined
+      : command.find((word) => misplacedFlags.includes(word));
+    if (misplaced !== undefined) {
+      const text = `${misplaced} follows the command, so the nodes get it as an argument. Flags of trib go before the command.`;
+      session.writeError(`${marked('warning', text, session)}\n`);
     }
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
     const runner = new Runner(session, { output: { isAllResult: true } });

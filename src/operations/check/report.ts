@@ -2,8 +2,9 @@
 
 import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
+import { marked } from '../../cli/views/marks.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
-import { inOrder, type Topology } from '../../cluster/topology.ts';
+import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { Group } from '../../sentinel/group.ts';
@@ -34,6 +35,12 @@ export async function showReport(report: Report, seeds: readonly Address[], sess
     else if (report.group === undefined) throw new IsSentinel(event.group.seed);
     else await show(report.group, event.group);
   }
+}
+
+/** For output that does not show the state of nodes. */
+export function warnOfSilentMasters(topology: Topology, session: Session): void {
+  for (const node of slotHolders(topology).filter(({ view }) => view === undefined))
+    session.writeError(`${marked('warning', `Master ${nameOfNode(node)} does not answer.`, session)}\n`);
 }
 
 export function lines(texts: readonly string[]): string {

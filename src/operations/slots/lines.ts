@@ -3,10 +3,13 @@ import { clusterData } from '../../cli/views/data.ts';
 import { slotMapLines } from '../../cli/views/slot-map.ts';
 import { mastersOf, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, rangesOf } from '../../protocol/slots/slot-set.ts';
-import { lines, migrationLines, type Report } from '../check/report.ts';
+import { lines, migrationLines, type Report, warnOfSilentMasters } from '../check/report.ts';
 
 export const report: Report = {
-  text: (topology, { paint }) => lines(slotMapLines(topology, paint)) + migrationLines(topology),
+  text(topology, session) {
+    warnOfSilentMasters(topology, session);
+    return lines(slotMapLines(topology, session.paint)) + migrationLines(topology);
+  },
   data: slotsData,
 };
 

@@ -93,6 +93,8 @@ function withPids({ head, rows }: Table, { nodes }: LocalCluster): string[] {
 }
 
 export async function statusText(dir: string, status: Status, session: Session): Promise<string> {
+  if (session.isQuiet && status.ok)
+    return `${marked('done', `All ${counted(status.cluster.nodes.length, 'node')} are running, in ${dir}.`, session)}\n`;
   if (session.isTerminal) {
     const { statusLines } = await import('./terminal.ts');
     return `${statusLines(dir, status, session).join('\n')}\n`;

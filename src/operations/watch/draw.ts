@@ -55,7 +55,7 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
     ].map(({ id }) => id),
   );
   const rows = nodeLines(state, signs, width);
-  const problems = problemLines(state, width, 1);
+  const problems = problemLines(state, width, 1, 0);
   const moves = moveLines(state, signs, width);
   const events = eventLines(state);
   const map =
@@ -75,10 +75,13 @@ export function draw(state: WatchState, { width, height, scroll, isLive }: Frame
     { lines: hot.length, least: 2, smallest: 2 },
   ]);
   const [forNodes = 0, forProblems = 0, forMoves = 0, forEvents = 0, forMap = 0, forHot = 0] = given;
-  const wrapped = problemLines(state, width, maxLinesOfProblem);
   const unused = room - given.reduce((sum, lines) => sum + lines, 0);
-  const wrappedRows = wrapped.reduce((sum, line) => sum + rowsOf(line, width), 0);
-  const problemsShown = wrappedRows - problems.length <= unused ? wrapped : problems.slice(0, forProblems);
+  const fits = (lines: readonly Line[]): boolean =>
+    lines.reduce((sum, line) => sum + rowsOf(line, width), 0) - problems.length <= unused;
+  // Short of room, the first remedy matters more than the ends of the messages.
+  const fuller = [problemLines(state, width, maxLinesOfProblem), problemLines(state, width, 1, 1)];
+  const problemsShown =
+    fuller.find((lines) => forProblems === problems.length && fits(lines)) ?? problems.slice(0, forProblems);
   const maxScroll = Math.max(0, rows.length - forNodes);
   const first = Math.min(scroll, maxScroll);
   const mapShown = map.findLast(({ length }) => length <= forMap) ?? [];

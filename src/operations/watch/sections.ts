@@ -137,16 +137,17 @@ export function hotSlotLines({ hotSlots = [], topology }: WatchState, { signOf }
   ];
 }
 
-/** Shows the causes, each error with its first remedy. Wraps each text to at most `maxLines` lines. */
+/** Shows the causes, the first `maxRemedies` errors with their first remedy. Wraps each text to at most `maxLines` lines. */
 export function problemLines(
   { findings, topology, group }: WatchState,
   width: number,
   maxLines: number,
+  maxRemedies = Number.POSITIVE_INFINITY,
 ): Line[] {
   const causes = rootFindings(findings);
   if (causes.length === 0) return [];
-  const entry = (label: Piece, text: string): Line[] =>
-    wrap(text, width - labelWidth, maxLines).map((line, index) => [
+  const entry = (label: Piece, text: string, most = maxLines): Line[] =>
+    wrap(text, width - labelWidth, most).map((line, index) => [
       index === 0 ? label : padEnd('', labelWidth),
       line,
     ]);
@@ -156,15 +157,19 @@ export function problemLines(
       if (index % 2 === 1) return [[padEnd('', labelWidth), ['whole', part]]];
       return part.trim() === ''
         ? []
-        : entry(['dim', padEnd(index === 0 ? 'remedy' : '', labelWidth)], part.trim());
+        : entry(
+            ['dim', padEnd(index === 0 ? 'remedy' : '', labelWidth)],
+            part.trim(),
+            Number.POSITIVE_INFINITY,
+          );
     });
   const impact = group === undefined ? describeImpact(topology, findings) : undefined;
   return [
     title('problems'),
     ...(impact === undefined ? [] : entry(['red', padEnd('clients', labelWidth)], impact)),
-    ...causes.flatMap((finding) => {
+    ...causes.flatMap((finding, index) => {
       const { severity, message } = finding;
-      const [remedy] = severity === 'error' && maxLines > 1 ? adviceOf(finding) : [];
+      const [remedy] = severity === 'error' && index < maxRemedies ? adviceOf(finding) : [];
       return [
         ...entry([markColours[severity], padEnd(severity, labelWidth)], message),
         ...(remedy === undefined ? [] : remedyLines(remedy)),

@@ -176,3 +176,13 @@ describe('text', () => {
     ]);
   });
 });
+
+it('keeps an advised command whole on a narrow terminal, and leaves it the rows that it takes', () => {
+  const command = `trib fix 127.0.0.1:7001 --tls --cacert '/a  long/${'x'.repeat(40)}'`;
+  const [finding] = findProblems(busyDay().topology).filter(({ severity }) => severity === 'error');
+  const findings = [{ ...finding, remedies: [{ action: 'run', text: 'Repair it', command }] }];
+  const frame = { width: 40, height: 40, scroll: 0, isLive: true };
+  const { lines } = draw({ ...busyDay(), findings } as WatchState, frame, plainPaint);
+  expect(lines.map((line) => line.trim())).toContain(command);
+  expect(lines.reduce((rows, line) => rows + Math.max(1, Math.ceil(widthOf(line) / 40)), 0)).toBe(40);
+});

@@ -30,6 +30,7 @@ export class TerminalView implements View {
   /** Result of an import or a restore. */
   #settled: Settled | undefined;
 
+  readonly #retried = new Set<string>();
   readonly #showsPlan: boolean;
 
   constructor(session: Session, output: Output, showsPlan: boolean) {
@@ -67,7 +68,7 @@ export class TerminalView implements View {
         this.#spin(`Waiting: ${event.example}`);
         break;
       case 'retrying':
-        this.#spin(`${event.reason} (trying again)`);
+        this.#retrying(`${event.reason} (trying again)`);
         break;
       case 'keys-settled':
         this.#settled = event;
@@ -84,6 +85,14 @@ export class TerminalView implements View {
 
   pause(): void {
     this.#spinner.stop();
+  }
+
+  /** --quiet has no progress line, and must not be silent while a node is down. */
+  #retrying(text: string): void {
+    this.#spin(text);
+    if (!this.#session.isQuiet || this.#retried.has(text)) return;
+    this.#retried.add(text);
+    this.#print(notice('warning', text, this.#session));
   }
 
   #planned(plan: Plan, topology: Topology): void {
