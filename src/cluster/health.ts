@@ -151,8 +151,9 @@ function uncoveredSlots(topology: Topology): Finding[] {
     const its = byOwner.get(owner);
     if (its === undefined) return [];
     const slots = rangesOf(its);
+    const [have, belong] = its.length === 1 ? ['has', 'belongs'] : ['have', 'belong'];
     const state =
-      owner === undefined ? 'have no master' : `belong to the unreachable master ${nameOfNode(owner)}`;
+      owner === undefined ? `${have} no master` : `${belong} to the unreachable master ${nameOfNode(owner)}`;
     const message = `${counted(its.length, 'slot')} ${state}: ${formatRanges(slots, ',')}.`;
     return [finding('uncovered-slots', 'error', message, owner === undefined ? [] : [owner], slots)];
   });

@@ -98,14 +98,14 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
         `[WARNING] Node ${live.addresses[1]} has slots in importing state 7.`,
         '[WARNING] The following slots are open: 7.',
         '[ERR] Not all 16384 slots are covered by nodes.',
-        '[ERR] 1 slots have no master: 16383.',
+        '[ERR] 1 slot has no master: 16383.',
         "[ERR] Nodes don't agree about configuration!",
       ]) {
         expect(found.stdout).toContain(line);
       }
       const map = (await trib(['slots', seed])).stdout;
-      expect(map).toContain('!  1 slots open');
-      expect(map).toContain('.  1 slots without a master');
+      expect(map).toContain('!  1 slot open');
+      expect(map).toContain('.  1 slot without a master');
       const refused = await trib([
         'reshard',
         seed,

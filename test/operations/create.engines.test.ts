@@ -90,7 +90,7 @@ describeOnRedis7('trib create', (redis7) => {
     const refused = await trib(['create', ...cluster.addresses, '--yes']);
     expect(refused.code).toBe(5);
     expect(cluster.normalise(refused.stderr)).toMatch(
-      /^\[ERR\] Node 127.0.0.1:7002 is not empty: it has 1 slots\./,
+      /^\[ERR\] Node 127.0.0.1:7002 is not empty: it has 1 slot\./,
     );
     expect(await slotsOf(cluster, 0)).toBe('');
   });

@@ -66,7 +66,7 @@ describeOnRedis7('trib fix', (redis7) => {
         `>>> Fixing open slot ${differing}`,
         '>>> Fixing slots coverage...',
         `>>> Covering slot ${uncovered} with 127.0.0.1:7001`,
-        `[ERR] Slot ${differing} was not repaired: 1 key(s) have different values on 127.0.0.1:7001 and 127.0.0.1:7002.`,
+        `[ERR] Slot ${differing} was not repaired: 1 key has different values on 127.0.0.1:7001 and 127.0.0.1:7002.`,
         `    - {${tags[differing]}}a`,
         '[OK] All nodes agree about slots configuration.',
         '[OK] All 16384 slots covered.',

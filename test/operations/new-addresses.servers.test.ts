@@ -54,7 +54,7 @@ describe('A cluster restarted at new addresses', () => {
       const alone = await trib(['fix', first, '--yes']);
       expect(alone.code).toBe(5);
       expect(alone.stderr).toContain(`${first} cannot reach any of the ${addresses.length - 1} other nodes`);
-      expect(alone.stderr).toContain('trib fix HOST:PORT HOST:PORT');
+      expect(alone.stderr).toMatch(/list them all: trib fix \S+ HOST:PORT HOST:PORT/);
 
       // As several arguments or as one.
       const words = engine === 'bundled' ? [addresses.join(',')] : addresses;

@@ -199,7 +199,7 @@ describeOnRedis7('trib restore', (redis7) => {
 
   it.each<[string, string[], number, string]>([
     ['no words', [], 2, 'Expected DIR and HOST:PORT.'],
-    ['no node', ['x'], 2, 'Expected DIR and HOST:PORT.'],
+    ['no node', ['x'], 2, 'Missing HOST:PORT'],
     ['no such folder', ['/nowhere/at/all', ':FIRST'], 2, 'there is no such file or folder'],
     ['a closed port', [':DUMP', '127.0.0.1:1'], 3, 'Cannot connect'],
   ])('refuses %s', async (_, words, code, message) => {

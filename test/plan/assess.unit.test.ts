@@ -96,6 +96,6 @@ describe('A resumed creation', () => {
     );
     expect(whyStale(create, spoil(4, { replicaOf: 2 }))[0]).toContain('is a replica of another master now');
     const full = topologyOf(fresh.map((member) => viewOf(member.number, [member], { keyCount: 1 })));
-    expect(whyStale(create, full).join()).toContain('127.0.0.1:7004 contains 1 keys now');
+    expect(whyStale(create, full).join()).toContain('127.0.0.1:7004 contains 1 key now');
   });
 });

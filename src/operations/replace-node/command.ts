@@ -3,7 +3,7 @@
 import { TribCommand } from '../../cli/base-command.ts';
 import { dataLossFlags, evictionFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { clusterOf, isProfileName, takeCluster } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { refuseMore, wrongWords } from '../../cli/words.ts';
 import { takeEndpoint } from '../../protocol/text/addresses.ts';
 import { output } from './lines.ts';
@@ -23,11 +23,7 @@ export class ReplaceNode extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(ReplaceNode);
-    // OLD_NODE NEW_HOST:PORT alone is safe to accept: a new node that is a member is refused.
-    const { cluster, rest } =
-      words.length === 2 && !words.some(isProfileName)
-        ? { cluster: await clusterOf([], { nodes: words.slice(0, 1) }), rest: words }
-        : await takeCluster(words, 2);
+    const { cluster, rest } = await takeCluster(words, 2);
     const { seeds } = cluster;
     const [old, ...newWords] = rest;
     if (old === undefined || newWords.length === 0) {

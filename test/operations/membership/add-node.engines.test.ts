@@ -145,7 +145,7 @@ describeOnRedis7('trib add-node', (redis7) => {
     );
     await live.call(8, 'FUNCTION', 'FLUSH');
     await live.call(8, 'CLUSTER', 'ADDSLOTS', 866);
-    expect(await refusal()).toBe('[ERR] Node 127.0.0.1:7009 is not empty: it has 1 slots.');
+    expect(await refusal()).toBe('[ERR] Node 127.0.0.1:7009 is not empty: it has 1 slot.');
     await live.call(8, 'CLUSTER', 'DELSLOTS', 866);
     await live.call(8, 'CLUSTER', 'MEET', '127.0.0.1', live.ports[9] ?? 0);
     await until(

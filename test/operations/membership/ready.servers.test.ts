@@ -124,7 +124,7 @@ describeOnRedis7('trib wait', (redis7) => {
     await live.call(1, 'CLUSTER', 'DELSLOTS', 5461);
     const late = await trib(['wait', seed, '--for', 'ok', '--for', 'converged', '--timeout', '700']);
     expect(late.code).toBe(6);
-    expect(live.normalise(late.stderr)).toContain('ok: 1 slots have no master');
+    expect(live.normalise(late.stderr)).toContain('ok: 1 slot has no master');
     expect(live.normalise(late.stderr)).toContain('converged: Nodes disagree about slots 5461');
     // The command must wait, not only check once.
     const waiting = trib(['wait', seed, '--timeout', '20000']);

@@ -86,7 +86,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
       await live.call(3, 'CLUSTER', 'ADDSLOTS', 9);
       expect(await refusal(seed, live.idOf(0), spare)).toEqual([
         5,
-        '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slots.',
+        '[ERR] Node 127.0.0.1:7004 is not empty: it has 1 slot.',
       ]);
       await live.call(3, 'CLUSTER', 'DELSLOTS', 9);
       await live.kill(2);

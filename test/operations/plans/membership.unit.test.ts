@@ -237,7 +237,7 @@ describe('planAddNode', () => {
     const add = (node: ReturnType<typeof newcomer>) => () =>
       planAddNode(clusterOf(threeMasters), node, { as: 'master', masterId: undefined });
     expect(codeOf(add(newcomer({ number: 9 }, 5)))).toMatch(/^unsafe: .*contains 5 keys/);
-    expect(codeOf(add(newcomer({ number: 9, slots: '3' })))).toMatch(/^unsafe: .*has 1 slots/);
+    expect(codeOf(add(newcomer({ number: 9, slots: '3' })))).toMatch(/^unsafe: .*has 1 slot/);
     expect(codeOf(add(newcomer({ number: 9 }, 0, 2)))).toMatch(
       /^unsafe: .*contains functions: .*has 2 libraries/,
     );
