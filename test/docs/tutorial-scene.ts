@@ -17,6 +17,8 @@ export const tutorialScene: Scene = {
     'trib locate key:24': { varies: [sizes] },
     // The table has the key counts of replicas, which follow their masters asynchronously.
     'trib nodes': { before: ['trib wait --for converged,replicas'] },
+    // The rows are sorted by port, and the test gives the new master any free one.
+    'trib rebalance @local --use-empty-masters --yes': { varies: [/^ {2}127\.0\.0\.1:\d+ .*$/gm] },
     'trib status': { varies: [pids] },
     'kill -9 PID': { words: { PID: pidOf7002 } },
     'trib nodes @local': { varies: [epochs] },
