@@ -23,7 +23,7 @@ export interface Sides {
 }
 
 const placeholder = 'HOST:PORT';
-const withoutCluster = ['up', 'down', 'status', 'help', 'profile', '--help'];
+const withoutCluster = ['up', 'down', 'status', 'help', 'profile'];
 /** The cluster is their second argument. */
 const clusterSecond = ['add-node', 'restore', 'apply', 'diff'];
 
@@ -40,7 +40,9 @@ export function commandWithAccess(line: string, sides: Sides): string {
 
 function tribWords(name: string, words: readonly string[], { cluster, source }: Sides): string[] {
   if (name === 'sync' && words[0] === '--from') {
-    const named = nameCluster(words[1], source ?? cluster, 'source');
+    // The locked cluster may also be the target of this run.
+    const isSource = words[1] === placeholder || isOfSource(words[1]?.split(',') ?? [], { cluster, source });
+    const named = nameCluster(words[1], isSource ? (source ?? cluster) : cluster, 'source');
     return words.toSpliced(1, 1, named.word).toSpliced(-1, 0, ...named.flags);
   }
   // The source of an import is in the plan, and so is its profile.

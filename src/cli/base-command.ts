@@ -19,7 +19,7 @@ import { failureOf, reportFailure } from './report-error.ts';
 import { type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
 import { asksForHelp, translateUsageError } from './usage-error.ts';
-import { marked } from './views/marks.ts';
+import { writeWarning } from './views/marks.ts';
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
@@ -66,7 +66,7 @@ export abstract class BareCommand extends Command {
     if (cluster.passedOver !== undefined) {
       const name = `@${cluster.passedOver}`;
       const text = `TRIB_CLUSTER is not used, because ${name} lists none of these addresses. To use it, add ${name}.`;
-      session.writeError(`${marked('warning', text, session)}\n`);
+      writeWarning(text, session);
     }
     return session;
   }

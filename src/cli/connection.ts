@@ -165,7 +165,9 @@ async function credentialsOf(
   const typed = flags[`${prefix}pass`];
   if (typed) return [{ username, password: typed }, 'typed'];
   const inAddress = endpoints.find(({ credentials }) => credentials !== undefined)?.credentials;
-  if (inAddress !== undefined) return [{ ...inAddress, username: inAddress.username ?? username }, 'typed'];
+  // The URL of a source names its whole login.
+  if (inAddress !== undefined)
+    return [prefix === '' ? { ...inAddress, username: inAddress.username ?? username } : inAddress, 'typed'];
   if (command !== undefined) {
     const { credentialsByCommand } = await import('./pass-command.ts');
     const remember = (password: string): void => void givenPasswords.push(password);
@@ -173,7 +175,7 @@ async function credentialsOf(
   }
   const password = (prefix === '' ? passwordOf : sourcePasswordOf)(process.env);
   if (password !== undefined) return [{ username, password }, 'environment'];
-  // --from-user alone has always been accepted.
+  // --from-user without a password is ignored.
   if (username === undefined || username === 'default' || (flags['from-user'] === username && prefix !== ''))
     return [];
   const variable = prefix === '' ? 'REDISCLI_AUTH' : SOURCE_PASSWORD;

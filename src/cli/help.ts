@@ -22,7 +22,7 @@ const titles = {
 /** Where `trib --help` lists a command. */
 export type HelpGroup = { readonly name: keyof typeof titles; readonly position: number };
 
-const first = ['EXAMPLES', 'USAGE', 'DESCRIPTION'];
+const first = ['USAGE', 'DESCRIPTION'];
 
 const firstSteps = [
   ['trib up --detach', 'Start a cluster on this machine.'],
@@ -31,7 +31,7 @@ const firstSteps = [
   ['trib help TOPIC', `Topics: ${Object.keys(helpTopics).join(', ')}.`],
 ];
 
-class ExamplesFirst extends CommandHelp {
+class FullHelp extends CommandHelp {
   protected override sections(): ReturnType<CommandHelp['sections']> {
     const rank = ({ header }: { readonly header: string }): number => {
       const place = first.indexOf(header);
@@ -40,14 +40,14 @@ class ExamplesFirst extends CommandHelp {
     return super.sections().sort((a, b) => rank(a) - rank(b));
   }
 
-  /** Examples are copied, so they are not wrapped. */
+  /** oclif would wrap them, so `commandHelp` prints them. */
   protected override examples(): string {
     return '';
   }
 }
 
 class TribHelp extends Help {
-  protected override readonly CommandHelpClass = ExamplesFirst;
+  protected override readonly CommandHelpClass = FullHelp;
 
   /** The first steps come last, because the end of the list is what stays on the screen. */
   protected override formatCommands(commands: Parameters<Help['formatCommands']>[0]): string {

@@ -1,5 +1,7 @@
 /** Finds the cluster that a command line means: by its addresses, a profile, TRIB_CLUSTER, or the local cluster. */
 
+import { existsSync } from 'node:fs';
+import { ifFailed } from '../client/command.ts';
 import { TribError } from '../core/errors.ts';
 import {
   type Address,
@@ -86,16 +88,11 @@ export async function parseCluster(words: readonly string[]): Promise<NamedClust
 /** Throws a TribError ("usage") for the name of a profile without its @. */
 async function refuseBareName([word = '', ...others]: readonly string[]): Promise<void> {
   if (others.length > 0 || !/^[a-z][\w.-]*$/i.test(word)) return;
-  const profile = await findProfile(word).catch(ifTribError);
+  const profile = await findProfile(word).catch(ifFailed(undefined));
   if (profile !== undefined)
     throw new TribError('usage', `"${word}" is not an address of a node.`, {
       hint: `Did you mean @${word}?`,
     });
-}
-
-function ifTribError(error: unknown): undefined {
-  if (!(error instanceof TribError)) throw error;
-  return undefined;
 }
 
 async function findProfile(name: string): Promise<Profile> {
@@ -148,7 +145,7 @@ function unlessWrong<Result>(parse: () => Result): Result | undefined {
   try {
     return parse();
   } catch (error) {
-    return ifTribError(error);
+    return ifFailed(undefined)(error);
   }
 }
 
@@ -162,7 +159,10 @@ function noSeed(): TribError {
 export async function takeProfile(
   words: readonly string[],
 ): Promise<{ readonly cluster: NamedCluster; readonly rest: readonly string[] }> {
-  const names = words.filter((word) => isProfileName(word) && !/\.(?:ya?ml|json)$/i.test(word));
+  // The name of a file may begin with @ too.
+  const isFile = (word: string): boolean =>
+    /\.(?:ya?ml|json)$/i.test(word) || (words.length === 1 && existsSync(word));
+  const names = words.filter((word) => isProfileName(word) && !isFile(word));
   return { cluster: await parseCluster(names), rest: words.filter((word) => !names.includes(word)) };
 }
 

@@ -80,7 +80,7 @@ function write(text: string): void {
   stdout.write(text);
 }
 
-/** Names a cluster that the command line does not spell out: "Cluster: @prod (10.0.0.1:6379), from TRIB_CLUSTER" */
+/** Names the cluster behind a profile or a default: "Cluster: @prod (10.0.0.1:6379), from TRIB_CLUSTER" */
 export function writeCluster({ cluster, mode, isQuiet, writeError }: Session): void {
   const { seeds, profile, origin } = cluster;
   if (mode !== 'human' || isQuiet || seeds[0] === undefined) return;

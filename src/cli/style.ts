@@ -19,7 +19,7 @@ const terminalPaint: Paint = (colour, text) => {
   return text === '' ? '' : `\u001b[${on}${ownMark}${text}\u001b[${off}m`;
 };
 
-/** Escapes all control characters but tabs, line ends and the colours of a Paint. Everything that is written passes here. */
+/** Escapes all control characters but tabs, line ends and the colours of a Paint. For all text that people read. */
 export function printable(text: string): string {
   return text
     .split(ownCode)

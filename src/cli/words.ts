@@ -1,10 +1,10 @@
-/** Checks the number of arguments of a command. */
+/** Checks the arguments of a command: their number, and one that may be meant for --from. */
 
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import { isProfileName } from './seeds.ts';
 import type { Session } from './session.ts';
-import { marked } from './views/marks.ts';
+import { writeWarning } from './views/marks.ts';
 
 /** Returns the only argument. `usage` is that of the help, without "trib". Throws a TribError ("usage"). */
 export function onlyWord(words: readonly string[], missing: string, usage: string): string {
@@ -26,11 +26,12 @@ export function wrongWords(message: string, usage: string): TribError {
 
 const severalValues = 'To give several, separate them with commas: --from A,B';
 
-/** `word`: the argument B of "--from A B", which has always been an address of the cluster. */
+/** `word`: the argument B of "--from A B", which is an address of the cluster. */
 export function warnOfStray(word: string | undefined, session: Session): void {
-  if (word === undefined || isProfileName(word) || word.includes('@')) return;
+  // A profile is no slip, and a URL may hold a password.
+  if (word === undefined || word.includes('@')) return;
   const text = `${word} is taken as an address of the cluster, not as a value of --from. ${severalValues}`;
-  session.writeError(`${marked('warning', text, session)}\n`);
+  writeWarning(text, session);
 }
 
 /** Rethrows the error about the addresses of a command line, with a hint if there is such a word. */

@@ -31,3 +31,22 @@ describe('the command line to continue', () => {
     await expect(tlsOf(given)).rejects.toThrow(message);
   });
 });
+
+describe('the command that releases a locked cluster', () => {
+  const sides = {
+    cluster: { addresses: ['new:1'], settings: { user: 'of-new' } },
+    source: { addresses: ['old:1'], settings: { user: 'of-old' } },
+  };
+
+  it.each(['old', 'new'])('has the login of that cluster: %s', (host) => {
+    expect(commandWithAccess(`trib sync --from ${host}:1 --release`, sides)).toBe(
+      `trib sync --from ${host}:1 --from-user of-${host} --release`,
+    );
+  });
+});
+
+it('the URL of a source names its whole login', async () => {
+  const source = await parseCluster(['redis://:secret@a:1']);
+  const { connection } = await accessOf({ 'from-user': 'ops' }, { seeds: [] }, { source });
+  expect(connection.sourceCredentials).toEqual({ username: undefined, password: 'secret' });
+});

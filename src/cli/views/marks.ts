@@ -20,3 +20,8 @@ export function paintedSign(mark: Mark, { paint, signs }: Pick<Session, 'paint' 
 export function marked(mark: Mark, text: string, session: Session): string {
   return session.isTerminal ? `${paintedSign(mark, session)} ${text}` : labelled(mark, text);
 }
+
+/** For warnings outside the events of an operation. They go to standard error in every mode. */
+export function writeWarning(text: string, session: Session): void {
+  session.writeError(`${marked('warning', text, session)}\n`);
+}

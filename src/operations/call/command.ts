@@ -6,7 +6,7 @@ import { milliseconds } from '../../cli/flags.ts';
 import { redact } from '../../cli/report-error.ts';
 import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
-import { marked } from '../../cli/views/marks.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import { wrongWords } from '../../cli/words.ts';
 import { call } from './run.ts';
 import { splitCall } from './split-call.ts';
@@ -25,7 +25,7 @@ const ownFlags = new Set([
   '--help',
 ]);
 
-/** They have always belonged to the command if they follow it. */
+/** After the command, these are its arguments, which is rarely meant. */
 const misplacedFlags = ['--quiet', '-q', '--pass', '--pass-command'];
 
 export class Call extends TribCommand {
@@ -78,7 +78,7 @@ export class Call extends TribCommand {
       : command.find((word) => misplacedFlags.includes(word));
     if (misplaced !== undefined) {
       const text = `${misplaced} follows the command, so the nodes get it as an argument. Flags of trib go before the command.`;
-      session.writeError(`${marked('warning', text, session)}\n`);
+      writeWarning(text, session);
     }
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
     const runner = new Runner(session, { output: { isAllResult: true } });

@@ -2,7 +2,7 @@
 
 import { type Session, writeJson } from '../../cli/session.ts';
 import { eventLine } from '../../cli/views/data.ts';
-import { marked } from '../../cli/views/marks.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
@@ -40,7 +40,7 @@ export async function showReport(report: Report, seeds: readonly Address[], sess
 /** For output that does not show the state of nodes. */
 export function warnOfSilentMasters(topology: Topology, session: Session): void {
   for (const node of slotHolders(topology).filter(({ view }) => view === undefined))
-    session.writeError(`${marked('warning', `Master ${nameOfNode(node)} does not answer.`, session)}\n`);
+    writeWarning(`Master ${nameOfNode(node)} does not answer.`, session);
 }
 
 export function lines(texts: readonly string[]): string {

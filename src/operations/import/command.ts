@@ -9,7 +9,7 @@ import { clusterOf, isProfileName, parseCluster } from '../../cli/seeds.ts';
 import { databaseFlags, fromDbOf } from '../../cli/selection-flags.ts';
 import { writeHeadline } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
-import { marked } from '../../cli/views/marks.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import { warnOfStray } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
@@ -66,7 +66,7 @@ export class Import extends TribCommand {
     const { profile } = session.sides.cluster;
     if (profile !== undefined && session.connection.credentials !== undefined) {
       const text = `The source sends the keys itself, so it gets the password of @${profile.name}. trib sync --once copies keys without that.`;
-      session.writeError(`${marked('warning', text, session)}\n`);
+      writeWarning(text, session);
     }
     writeHeadline(
       session,

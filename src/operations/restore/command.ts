@@ -1,5 +1,6 @@
 /** `trib restore`: restores a backup into a cluster. */
 
+import { existsSync } from 'node:fs';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { guardFlags, planFlags } from '../../cli/flags.ts';
@@ -40,7 +41,7 @@ export class Restore extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Restore);
     const [dir, ...nodes] = words;
-    if (dir === undefined || dir === '' || isProfileName(dir)) {
+    if (dir === undefined || dir === '' || (isProfileName(dir) && !existsSync(dir))) {
       throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
     }
     const cluster = await clusterIn(nodes);

@@ -111,6 +111,16 @@ describe('the file of profiles', () => {
   });
 });
 
+it('a file or folder whose name begins with @ is no profile', async () => {
+  writeFileSync(join(dir, '@layout'), '');
+  mkdirSync(join(dir, '@backup'));
+  expect((await trib(['diff', '@layout'], { cwd: dir })).stderr).toContain(
+    '@layout, line 1: the file is empty',
+  );
+  const { stderr } = await trib(['restore', '@backup', 'nowhere'], { cwd: dir });
+  expect(stderr).toContain('"nowhere" is not an address');
+});
+
 describe('a command line without an address', () => {
   const seedsOf = async (nodes: string[]) => (await clusterOf([], { nodes })).seeds.map(formatAddress);
 
