@@ -9,7 +9,7 @@
 #   valkey-9   Valkey 9.1   from Debian 14 (forky)
 #   redis-6.2, redis-7.2, redis-7.4, redis-8.6, redis-8.8    from conda-forge, with micromamba
 #
-# Redis 7.0, tmux, zsh, fish, openssl, ps and redis-py are packages of the system, Debian 12, which only root can install.
+# Redis 7.0, tmux, zsh, fish, openssl, ps, cc and redis-py are packages of the system, Debian 12, which only root can install.
 # On other systems, install these yourself, and put the other servers at DIR/NAME/bin.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -28,6 +28,7 @@ install_system_packages() {
     command -v "$program" >/dev/null || missing+=("$program")
   done
   command -v ps >/dev/null || missing+=(procps)
+  cc -E -include stdlib.h - </dev/null >/dev/null 2>&1 || missing+=(gcc libc6-dev)
   { python3 -c 'import redis' || /usr/bin/python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
   if [ "${#missing[@]}" -gt 0 ]; then
     [ "$EUID" -eq 0 ] && command -v apt-get >/dev/null ||
