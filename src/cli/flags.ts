@@ -129,10 +129,10 @@ export const guardFlags = {
   }),
 };
 
-/** For commands that promote, reset or join nodes, or assign slots. */
+/** For commands that promote, reset or join nodes, assign slots, or carry time series. */
 export const dataLossFlags = {
   'allow-data-loss': boolean({
-    summary: 'Proceed although the plan discards keys that no remaining node would have.',
+    summary: 'Proceed although the plan discards data that no remaining node would have.',
     helpGroup: 'SAFETY',
   }),
 };

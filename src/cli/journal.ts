@@ -116,8 +116,8 @@ export class Journal {
   #removeReplaced(file: string, plan: Plan): void {
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {
-      // Keep it: it restores settings that it changed on replicas.
-      if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
+      // Keep it: it restores settings that it changed on replicas, or may have the only record of compaction rules.
+      if (other.plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'keep-rules')) continue;
       const bothRestart = plan.operation === 'restart' && other.plan.operation === 'restart';
       if (bothRestart || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot)))
         this.remove(other.file);

@@ -11,6 +11,7 @@ import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
 import type { OperationOptions } from './options.ts';
 import type { Restarts } from './restarts.ts';
+import type { RulesInTransit } from './rules-in-transit.ts';
 
 /** The options of an operation, with their defaults, and what was opened for it. */
 export interface Context extends OperationOptions {
@@ -38,6 +39,8 @@ export interface StepContext extends Context {
   readonly restarts: Restarts;
   /** Set if slots move by atomic migration. */
   readonly atomic?: Atomic | undefined;
+  /** Set if a source can have time series. */
+  readonly rulesInTransit?: RulesInTransit | undefined;
   /** For concurrent steps: the turn to wait for before slots move. */
   readonly turn?: Turn | undefined;
 }

@@ -201,6 +201,8 @@ export type TribEvent =
       readonly already: number;
       readonly expired: number;
       readonly differing: readonly string[];
+      /** Keys of a restore that exist, and whose bytes do not tell whether they differ; absent if there are none. */
+      readonly uncompared?: readonly string[];
       /** Keys whose values the cluster cannot read; absent if there are none. */
       readonly rejected?: readonly string[];
       /** Keys outside the slots of their file, which were left out; absent if there are none. */

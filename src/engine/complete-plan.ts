@@ -7,6 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
 import { withLibraries } from './preflight/applications.ts';
+import { withRules } from './preflight/compactions.ts';
 import type { Facts } from './preflight/facts.ts';
 import type { Inspector } from './preflight/inspector.ts';
 import { withCaches } from './preflight/room.ts';
@@ -35,7 +36,7 @@ export async function completePlan(
     topology,
   );
   const facts = await inspector.inspect(held, topology);
-  const plan = withCaches(withLibraries(facts), facts);
+  const plan = withCaches(withRules(withLibraries(facts), facts), facts);
   // Additional steps need additional permissions.
   return {
     ...(plan.steps.length === held.steps.length

@@ -225,8 +225,9 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'load-functions': loadFunctions,
   'restore-files': restoreFiles,
   'import-keys': importKeys,
-  // Loaded on demand, since every other plan would pay for it at its start.
+  // Loaded on demand, since every other plan would pay for them at its start.
   'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
+  'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };
 
 function runStep(step: Step, context: StepContext): Promise<Outcome | Step> {

@@ -9,6 +9,7 @@ import type { Context } from '../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../context/events.ts';
 import { Guards } from '../context/guards/guards.ts';
 import { refuseBesideJobs, refuseBesideSync } from '../context/jobs/refuse-beside-jobs.ts';
+import { RulesInTransit } from '../context/rules-in-transit.ts';
 import type { Plan } from '../plan/plan.ts';
 import { countMovedSlots } from '../plan/slots-of-plan.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
@@ -19,6 +20,7 @@ import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { untilReplicasSync } from './new-replicas.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
+import { unsettledRules } from './preflight/compactions.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { askWeakenings } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
@@ -90,7 +92,10 @@ export async function* runPlan(
     context.pace?.start(plan.options);
     const restarts = restartsOf(plan, present.topology, inspector);
     const atomic = atomicOf(present);
-    yield* tally.record(execute(plan, { ...context, moveOptions: plan.options, guards, restarts, atomic }));
+    const rulesInTransit = present.flows.some((flow) => flow.compactions) ? new RulesInTransit() : undefined;
+    const running = { ...context, moveOptions: plan.options, guards, restarts, atomic, rulesInTransit };
+    yield* tally.record(execute(plan, running));
+    yield* unsettledRules(rulesInTransit?.pending ?? [], plan).map(warning);
 
     const failure = withLosses(
       tally.failure,

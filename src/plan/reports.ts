@@ -117,7 +117,13 @@ export interface SyncResult {
 export interface DataDifference {
   /** Of a library, or of a key: escaped, and followed by its database unless that is 0. */
   readonly name: string;
-  readonly kind: 'missing' | 'extra' | 'ttl' | ValueDifference | `library-${'missing' | 'extra' | 'code'}`;
+  readonly kind:
+    | 'missing'
+    | 'extra'
+    | 'ttl'
+    | 'rules'
+    | ValueDifference
+    | `library-${'missing' | 'extra' | 'code'}`;
 }
 
 /** Each list has at most 10,000 entries. */
@@ -129,6 +135,9 @@ export interface Verification {
   /** Keys that kept changing on both sides, and were never seen equal. */
   readonly changingCount: number;
   readonly changing: readonly string[];
+  /** Keys whose bytes differ, which proves nothing for their type; absent if there are none. `keys` leaves them out. */
+  readonly uncomparedCount?: number;
+  readonly uncompared?: readonly string[];
   /** Keys of a backup outside the slots of their file, which were not compared; absent if there are none. */
   readonly strayKeys?: number;
   /** Keys of a backup that have expired by the clock of the target, and were not compared; absent if there are none. */

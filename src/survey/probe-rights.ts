@@ -33,6 +33,7 @@ const argumentCounts: Readonly<Record<string, number>> = {
   dbsize: 0,
   replicaof: 2,
   exec: 0,
+  eval: 2,
 };
 /** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */
 const queued = ['multi', 'cluster|bumpepoch', 'client|unpause', 'unlink'];
@@ -40,7 +41,10 @@ const queued = ['multi', 'cluster|bumpepoch', 'client|unpause', 'unlink'];
 function probeOf(command: string, key: string | Buffer = invalid): Command {
   if (command === 'migrate') return ['MIGRATE', invalid, 0, key, invalid, invalid];
   if (command.startsWith('restore')) return [command, key, invalid, invalid];
-  if (['exists', 'dump', 'pttl', 'pexpiretime', 'unlink'].includes(command)) return [command, key];
+  if (command === 'ts.deleterule') return [command, key, key];
+  if (command === 'ts.createrule') return [command, key, key, invalid, invalid];
+  if (command.startsWith('ts.')) return [command, key, invalid, invalid];
+  if (['type', 'exists', 'dump', 'pttl', 'pexpiretime', 'unlink'].includes(command)) return [command, key];
   return [...command.split('|'), ...Array(argumentCounts[command] ?? 1).fill(invalid)];
 }
 

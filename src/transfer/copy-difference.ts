@@ -4,9 +4,13 @@
  */
 import { BytesError } from '../core/bytes.ts';
 import type { DataDifference } from '../plan/reports.ts';
+import { moduleTypeOf } from '../protocol/modules/parts.ts';
+import { differenceOfModuleValues } from '../protocol/modules/values.ts';
 import { differenceOf, isSameHyperLogLog } from '../protocol/rdb/difference.ts';
+import { rdbTypes } from '../protocol/rdb/objects.ts';
 import { objectFor } from '../protocol/rdb/older-formats.ts';
 import { isSameObject, type RawObject } from '../protocol/rdb/raw-object.ts';
+import { VECTOR_SET } from '../protocol/rdb/vector-sets.ts';
 import { REDIS_8_VERSION } from '../protocol/rdb/version.ts';
 
 export interface Copy {
@@ -33,26 +37,37 @@ export interface Terms {
 /** A key that MIGRATE has carried expires later by the time of the transfer. */
 export const transferToleranceMs = 1000;
 
+/** "undecided": the bytes differ, but those of equal values can too. */
+export type CopyDifference = DataDifference['kind'] | 'undecided';
+
 /** Undefined if the two are equal. */
 export function differenceBetween(
   source: Copy,
   target: Copy,
   { nowMs, toleranceMs, aheadMs = 0, ignoresReads = false }: Terms,
-): DataDifference['kind'] | undefined {
+): CopyDifference | undefined {
   // Within the tolerance, one side may have expired already.
   if (source.object === undefined) return isGone(target, nowMs + toleranceMs) ? undefined : 'extra';
   if (target.object === undefined) return isGone(source, nowMs + toleranceMs) ? undefined : 'missing';
-  if (
-    !isSameObject(source.object, target.object, nowMs) &&
-    !isSameHyperLogLog(source.object, target.object)
-  ) {
-    const difference = differenceOf(source.object, target.object, nowMs);
-    if (difference !== undefined || !ignoresReads) return difference ?? 'groups';
-  }
+  const difference = differenceOfObjects(source.object, target.object, nowMs, ignoresReads);
+  if (difference !== undefined && difference !== 'undecided') return difference;
   const [from, to] = [source.expireAtMs, target.expireAtMs];
-  if (from === -1 || to === -1) return from === to ? undefined : 'ttl';
+  if (from === -1 || to === -1) return from === to ? difference : 'ttl';
   const isNear = Math.abs(to - from) <= toleranceMs || Math.abs(to - from - aheadMs) <= toleranceMs;
-  return isNear ? undefined : 'ttl';
+  return isNear ? difference : 'ttl';
+}
+
+function differenceOfObjects(
+  a: RawObject,
+  b: RawObject,
+  nowMs: number,
+  ignoresReads: boolean,
+): CopyDifference | undefined {
+  if (isSameObject(a, b, nowMs) || isSameHyperLogLog(a, b)) return undefined;
+  if (!rdbTypes.has(a.type) || !rdbTypes.has(b.type)) return 'undecided';
+  if ([a, b].some((object) => ![undefined, VECTOR_SET].includes(moduleTypeOf(object))))
+    return differenceOfModuleValues(a, b);
+  return differenceOf(a, b, nowMs) ?? (ignoresReads ? undefined : 'groups');
 }
 
 /** Also true if the key or all of its fields have expired. */

@@ -53,7 +53,8 @@ function isUnavailable(reply: Reply): boolean {
   return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }
 
-async function askAbout(
+/** Runs a command that takes only a key. Throws a TribError. */
+export async function askAbout(
   client: NodeClient,
   name: string,
   keys: readonly Buffer[],

@@ -7,6 +7,7 @@ import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
+import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -96,7 +97,18 @@ export type Mismatch =
       readonly modules: readonly string[];
     };
 
-export type Flow = Route & Load & { readonly mismatches?: readonly Mismatch[] };
+/** The rules of the time series on a route. */
+export interface Compactions {
+  readonly rules: readonly CompactionRule[];
+  /** Why there may be more. `losesRules`: the source has series, and will not tell their rules later either. */
+  readonly unread?: { readonly reason: string; readonly losesRules: boolean };
+}
+
+export interface Flow extends Route, Load {
+  readonly mismatches?: readonly Mismatch[];
+  /** Undefined if the source lacks the module. */
+  readonly compactions?: Compactions | undefined;
+}
 
 /** A command that the plan needs and a server refuses. */
 export interface Denial extends DeniedCommand {

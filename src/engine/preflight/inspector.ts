@@ -17,6 +17,7 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askServer } from './ask-server.ts';
 import { chooseDialect } from './choose-engine.ts';
+import { hasRules } from './compactions.ts';
 import {
   type Denial,
   type Facts,
@@ -26,6 +27,7 @@ import {
   type Server,
   serversOf,
 } from './facts.ts';
+import { RuleFinder } from './find-rules.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { askOutlook } from './resilience.ts';
@@ -43,6 +45,7 @@ export class Inspector {
   readonly #context: Context;
   /** Measuring can take a second, so the second preflight uses the result of the first if it still holds. */
   readonly #measured = new Map<string, { readonly dataBytes: number; readonly loads: readonly Load[] }>();
+  readonly #rules = new RuleFinder();
 
   constructor(context: Context) {
     this.#context = context;
@@ -90,7 +93,10 @@ export class Inspector {
       const ofAtomic = facts.denials.filter(
         ({ onlyFor, why }) => onlyFor === 'atomic migration' && why !== 'no reply',
       );
-      const isRisky = plan.options.engine === 'auto' && dialect !== undefined && flows.some(mayDropImport);
+      const isRisky =
+        plan.options.engine === 'auto' &&
+        dialect !== undefined &&
+        flows.some((flow) => mayDropImport(flow) || hasRules(flow));
       if (ofAtomic.length === 0 && !isRisky) return facts;
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),
@@ -120,10 +126,12 @@ export class Inspector {
       }
       const { loads } = known;
       const mismatches = await Promise.all(own.map((route) => findMismatches(route, topology, connect)));
+      const compactions = await Promise.all(own.map((route) => this.#rules.find(route, topology, connect)));
       return own.map((route, index) => ({
         ...route,
         ...(loads[index] as Load),
         mismatches: mismatches[index] ?? [],
+        compactions: compactions[index],
       }));
     };
     return (await Promise.all([...steps].map(measureStep))).flat();

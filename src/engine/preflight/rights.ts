@@ -6,6 +6,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { kindOf } from '../../plan/steps/kinds.ts';
 import type { Right } from '../../plan/steps/step-kind.ts';
 import { replicatesSetSlot, versionOf } from '../../protocol/text/server-replies.ts';
+import { needsOfRules } from './compactions.ts';
 import type { Denial, Flow, Objection, Purpose, Rule } from './facts.ts';
 
 export interface Need extends Right {
@@ -30,7 +31,11 @@ export function needsOf({ steps, options }: Plan, flows: readonly Flow[], topolo
       ...optional(ofMigrate, 'fallback'),
     ];
   };
-  return [...steps.flatMap((step) => kindOf(step).rights(step, topology)), ...flows.flatMap(needsOfEngines)];
+  return [
+    ...steps.flatMap((step) => kindOf(step).rights(step, topology)),
+    ...flows.flatMap(needsOfEngines),
+    ...flows.flatMap(needsOfRules),
+  ];
 }
 
 function optional(needs: readonly Need[], onlyFor: Purpose): Need[] {

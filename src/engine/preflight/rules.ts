@@ -5,6 +5,7 @@ import { TribError } from '../../core/errors.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
+import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
 import { readableRule } from './readable.ts';
@@ -18,6 +19,7 @@ const rules: readonly Rule[] = [
   rightsRule,
   readableRule,
   bestCopyRule,
+  compactionsRule,
   roomRule,
   writesRule,
   largeKeysRule,

@@ -2,7 +2,7 @@
 
 import { TribCommand } from '../../cli/base-command.ts';
 import { chooseNode, nodeChoices } from '../../cli/choose-node.ts';
-import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { takeCluster } from '../../cli/seeds.ts';
@@ -20,7 +20,7 @@ export class Drain extends TribCommand {
     '<%= config.bin %> drain 127.0.0.1:7000 8f30',
     '<%= config.bin %> drain 127.0.0.1:7000 127.0.0.1:7003 --yes',
   ];
-  static override flags = { ...moveFlags, ...guardFlags, ...planFlags };
+  static override flags = { ...moveFlags, ...guardFlags, ...dataLossFlags, ...planFlags };
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Drain);

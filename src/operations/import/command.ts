@@ -2,7 +2,7 @@
 
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName, parseCluster } from '../../cli/seeds.ts';
@@ -46,6 +46,7 @@ export class Import extends TribCommand {
     ...sourceFlags,
     ...importMoveFlags,
     ...guardFlags,
+    ...dataLossFlags,
     ...planFlags,
   };
 

@@ -2,7 +2,14 @@
 
 import { boolean, option, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { decimalNumber, type FlagsOf, guardFlags, planFlags, seconds } from '../../cli/flags.ts';
+import {
+  dataLossFlags,
+  decimalNumber,
+  type FlagsOf,
+  guardFlags,
+  planFlags,
+  seconds,
+} from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
@@ -62,6 +69,7 @@ export class Rebalance extends TribCommand {
     'auto-weights': boolean({ summary: 'Accepted for redis-trib.rb and ignored.' }),
     ...moveFlags,
     ...guardFlags,
+    ...dataLossFlags,
     ...planFlags,
   };
 

@@ -4,7 +4,7 @@ import { custom, string } from '@oclif/core/flags';
 import { Asker } from '../../cli/ask.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { nodeChoices } from '../../cli/choose-node.ts';
-import { type FlagsOf, guardFlags, parseWholeNumber, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, type FlagsOf, guardFlags, parseWholeNumber, planFlags } from '../../cli/flags.ts';
 import { moveFlags, moveOptionsOf } from '../../cli/move-flags.ts';
 import { NothingToDo, Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
@@ -60,6 +60,7 @@ export class Reshard extends TribCommand {
     }),
     ...moveFlags,
     ...guardFlags,
+    ...dataLossFlags,
     ...planFlags,
   };
 

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
-import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName, type NamedCluster } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
@@ -35,6 +35,7 @@ export class Restore extends TribCommand {
       allowNo: true,
     }),
     ...guardFlags,
+    ...dataLossFlags,
     ...planFlags,
   };
 

@@ -5,6 +5,7 @@ import type { Selection } from '../../core/selection.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import { type FoundFile, librariesIn, type VerifiedFile } from '../../plan/steps/restore-files.ts';
+import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 
 export interface RestoreRequest {
   readonly files: readonly FoundFile[];
@@ -14,6 +15,8 @@ export interface RestoreRequest {
   /** Takes the place of `onlyDb0`. `keys`: how many it selects, by the path of their file. */
   readonly chosen?: { readonly selection: Selection; readonly keys: ReadonlyMap<string, number> };
   readonly functions: boolean;
+  /** Those of the time series in the files. */
+  readonly rules?: readonly CompactionRule[];
 }
 
 /**
@@ -22,7 +25,7 @@ export interface RestoreRequest {
  */
 export function planRestore(topology: Topology, request: RestoreRequest): PlainPlan {
   refuseUnwritable(topology, 'restoring a backup');
-  const { files, chosen } = request;
+  const { files, chosen, rules = [] } = request;
   const allDatabases = !request.onlyDb0 && files.some(({ otherKeys }) => otherKeys > 0);
   const planned = (found: FoundFile): VerifiedFile => {
     if (chosen !== undefined) return verifiedOnly(found, chosen.keys.get(found.file) ?? 0);
@@ -48,6 +51,8 @@ export function planRestore(topology: Topology, request: RestoreRequest): PlainP
       ? { allDatabases: 'selection', selection: chosen.selection }
       : allDatabases && { allDatabases }),
   });
+  // The files have the rules, but a series drops one if a client uses it before its destination has arrived.
+  if (rules.length > 0) steps.push({ kind: 'keep-rules', masters, rules });
   const options = { ...defaultMoveOptions, replace: request.replace };
   return plainPlan('restore', topology.seed, steps, options);
 }

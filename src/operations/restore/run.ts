@@ -13,6 +13,8 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled, untilJoined } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
+import type { CompactionRule } from '../../protocol/modules/compaction.ts';
+import { isSeries, rulesInValue } from '../../protocol/modules/time-series.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
@@ -56,8 +58,11 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     for (const message of clockWarnings(clocks, 'the cluster')) yield warning(message);
     const holdable =
       masters.length === 0 ? undefined : await Holdable.in(masters, context.pool, context.clock);
+    const rules: CompactionRule[] = [];
     const check = (key: RdbKey, file: string): Promise<void> | undefined => {
       const chosen = choice.take(key, file);
+      if (isSeries(key))
+        rules.push(...choice.scope.rulesFromSource(rulesInValue(key.db, key.key, key.object) ?? []));
       return chosen && holdable?.check(chosen);
     };
     const files = await validate(listing, partial, check, context);
@@ -67,6 +72,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     const { selection, hasPatterns } = choice.scope;
     const plan = planRestore(topology, {
       files,
+      rules,
       replace: options.replace ?? false,
       onlyDb0: selection.onlyDb0 ?? false,
       ...((hasPatterns || selection.fromDb !== undefined) && { chosen: { selection, keys: choice.keys } }),

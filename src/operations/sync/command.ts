@@ -66,7 +66,8 @@ export class Sync extends TribCommand {
       exclusive: ['release'],
     }),
     'allow-data-loss': boolean({
-      summary: 'Also delete keys that the source has lost, or most keys of a target that was cut over to.',
+      summary:
+        'Also delete keys that the source has lost, or most keys of a target that was cut over to; accept losses of time series.',
       helpGroup: 'SAFETY',
     }),
     ...syncFlags,

@@ -1,10 +1,12 @@
 /** Compares a data set with the files of a backup. */
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
+import { isSeries } from '../../protocol/modules/time-series.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { KeyChecksums } from '../../transfer/backup/key-checksums.ts';
 import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { type ReadKey, readKeys } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
+import { orOtherRules, withOtherSavedRules } from './compare-rules.ts';
 import type { Findings } from './findings.ts';
 import type { Reading } from './reading.ts';
 
@@ -23,10 +25,13 @@ export async function compareBackup(
     for await (const { keys } of readKeysOf(file)) {
       const saved = keys.flatMap((key) => scope.fromSource(key) ?? []);
       const found = await reading.retry(() => readKeys(target, saved));
+      const series = saved.filter((entry, index) => isSeries(entry) && isSeries(found[index] as ReadKey));
+      const otherRules = await reading.retry(() => withOtherSavedRules(series, { target, scope }));
       for (const [index, entry] of saved.entries()) {
         inFiles.add(entry);
         const copy = found[index] as ReadKey;
-        const kind = findings.differenceBetween(entry, copy, target.nowMsOn(copy.moment.address) ?? 0);
+        const nowMs = target.nowMsOn(copy.moment.address) ?? 0;
+        const kind = orOtherRules(findings.differenceBetween(entry, copy, nowMs), entry, otherRules);
         if (kind !== undefined) findings.addDifference(nameOfKey(entry), kind);
         else if (copy.object === undefined) findings.expiredKeys++;
       }

@@ -2,9 +2,10 @@
 import { createHash } from 'node:crypto';
 import { delay } from '../../core/clock.ts';
 import { oneAhead } from '../../core/one-ahead.ts';
-import type { DataDifference } from '../../plan/reports.ts';
+import { isSeries } from '../../protocol/modules/time-series.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';
+import type { CopyDifference } from '../../transfer/copy-difference.ts';
 import {
   absentFrom,
   portionsOf,
@@ -14,7 +15,9 @@ import {
   sizesOf,
 } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
+import { inDataSet, rulesFrom } from '../../transfer/series/read-rules.ts';
 import type { Entry } from '../../transfer/write/entries.ts';
+import { orOtherRules, withOtherRules } from './compare-rules.ts';
 import type { Findings } from './findings.ts';
 import type { Reading } from './reading.ts';
 
@@ -23,7 +26,7 @@ const keysAtOnce = 1000;
 const firstPauseMs = 50;
 
 interface Suspect extends SizedKey {
-  kind: DataDifference['kind'];
+  kind: CopyDifference;
   /** For the source and the target: the last state, and whether it has changed in this period. */
   digests: readonly string[];
   hasChanged: readonly boolean[];
@@ -46,10 +49,14 @@ export async function compareLive(
       const [onSource, onTarget] = await reading.retry(() =>
         Promise.all([readKeys(source, portion), readKeys(target, portion)]),
       );
+      const series = onSource.filter((from, index) => isSeries(from) && isSeries(onTarget[index] as ReadKey));
+      const otherRules = await reading.retry(async () =>
+        withOtherRules(series, await rulesFrom(inDataSet(source), series), ends),
+      );
       for (const [index, key] of portion.entries()) {
         const [from, to] = [onSource[index] as ReadKey, onTarget[index] as ReadKey];
         const nowMs = commonTime(source.nowMsOn(from.moment.address), target.nowMsOn(to.moment.address));
-        const kind = findings.differenceBetween(from, to, nowMs);
+        const kind = orOtherRules(findings.differenceBetween(from, to, nowMs), key, otherRules);
         if (kind === undefined) continue;
         const digests = [digestOf(from), digestOf(to)];
         const hasChanged = digests.map(

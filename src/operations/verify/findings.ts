@@ -2,14 +2,15 @@
 
 import { compareTexts } from '../../core/compare-texts.ts';
 import type { DataDifference, Verification } from '../../plan/reports.ts';
-import { type Copy, differenceBetween } from '../../transfer/copy-difference.ts';
+import { type Copy, type CopyDifference, differenceBetween } from '../../transfer/copy-difference.ts';
 
 const maxNames = 10_000;
 
 export class Findings {
   readonly #differences = new Map<string, DataDifference>();
   readonly #changing = new Set<string>();
-  readonly #unnamed = { differences: 0, changing: 0 };
+  readonly #uncompared = new Set<string>();
+  readonly #unnamed = { differences: 0, changing: 0, uncompared: 0 };
   readonly #ttlToleranceMs: number;
   keys = 0;
   strayKeys = 0;
@@ -25,7 +26,7 @@ export class Findings {
   }
 
   /** Undefined if the two are equal at `nowMs` (Unix ms). */
-  differenceBetween(source: Copy, target: Copy, nowMs: number): DataDifference['kind'] | undefined {
+  differenceBetween(source: Copy, target: Copy, nowMs: number): CopyDifference | undefined {
     return differenceBetween(source, target, {
       nowMs,
       toleranceMs: this.#ttlToleranceMs,
@@ -33,8 +34,9 @@ export class Findings {
     });
   }
 
-  addDifference(name: string, kind: DataDifference['kind']): void {
-    if (this.isFull) this.#unnamed.differences++;
+  addDifference(name: string, kind: CopyDifference): void {
+    if (kind === 'undecided') this.#addUncompared(name);
+    else if (this.isFull) this.#unnamed.differences++;
     else this.#differences.set(`${kind} ${name}`, { name, kind });
   }
 
@@ -43,13 +45,20 @@ export class Findings {
     else this.#changing.add(name);
   }
 
+  #addUncompared(name: string): void {
+    if (this.#uncompared.size >= maxNames) this.#unnamed.uncompared++;
+    else this.#uncompared.add(name);
+  }
+
   get result(): Verification {
+    const uncomparedCount = this.#uncompared.size + this.#unnamed.uncompared;
     return {
-      keys: this.keys,
+      keys: this.keys - uncomparedCount,
       differenceCount: this.#differences.size + this.#unnamed.differences,
       differences: [...this.#differences.values()].sort((a, b) => compareTexts(a.name, b.name)),
       changingCount: this.#changing.size + this.#unnamed.changing,
       changing: [...this.#changing].sort(),
+      ...(uncomparedCount > 0 && { uncomparedCount, uncompared: [...this.#uncompared].sort() }),
       ...(this.strayKeys > 0 && { strayKeys: this.strayKeys }),
       ...(this.expiredKeys > 0 && { expiredKeys: this.expiredKeys }),
     };

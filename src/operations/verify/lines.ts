@@ -19,6 +19,7 @@ const texts: Record<DataDifference['kind'], string> = {
   ttl: 'another time to live',
   'field-ttl': 'a field has another time to live',
   groups: 'other consumer groups or pending entries',
+  rules: 'other compaction rules',
   'library-missing': 'function library missing on a master of the target',
   'library-extra': 'function library only on the target',
   'library-code': 'function library with other code',
@@ -36,6 +37,13 @@ function resultLines(event: EventOf<'verified'>, session: Session): string[] {
   if (expiredKeys !== undefined) {
     const expired = `Not compared: ${counted(expiredKeys, 'key')} of the backup, expired by the clock of the target.`;
     lines.push(marked('warning', expired, session));
+  }
+  if (event.uncomparedCount !== undefined) {
+    const heading = `Not compared: ${counted(event.uncomparedCount, 'key')} whose bytes differ, in a format that trib cannot read. The values may differ or be equal:`;
+    lines.push(
+      marked('warning', heading, session),
+      ...keyLines(event.uncompared ?? [], event.uncomparedCount),
+    );
   }
   const compared = counted(keys, 'key');
   if (differenceCount === 0) return [...lines, marked('done', `No difference in ${compared}.`, session)];

@@ -74,7 +74,7 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
       [exclude ?? []].flat().length === 0
         ? `No key matches ${patterns.join(' or ')}`
         : `There are no ${scope.describe()}`;
-    if (result.keys === 0 && (patterns.length > 0 || scope.hasPatterns))
+    if (findings.keys === 0 && (patterns.length > 0 || scope.hasPatterns))
       yield warning(`${reason}, so none was compared.`);
     yield { type: 'verified', ...result };
     yield finishedWithoutMoves('verify', result.differenceCount === 0, context.elapsedMs());

@@ -12,6 +12,7 @@ import { forgetKind } from './forget.ts';
 import { gatherKeysKind } from './gather-keys.ts';
 import { importKeysKind } from './import-keys.ts';
 import { joinKind } from './join.ts';
+import { keepRulesKind } from './keep-rules.ts';
 import { meetKind, waitJoinedKind } from './meet.ts';
 import { moveSlotsKind } from './move-slots.ts';
 import { closeOnReplicaKind, closeSlotsKind, openSlotsKind } from './open-slots.ts';
@@ -73,6 +74,7 @@ export const stepKinds = {
   'restore-files': restoreFilesKind,
   'import-keys': importKeysKind,
   'sync-keys': syncKeysKind,
+  'keep-rules': keepRulesKind,
 };
 
 type Kinds = typeof stepKinds;

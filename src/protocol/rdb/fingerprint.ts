@@ -3,8 +3,10 @@
  * accidental changes only. Pure.
  */
 import { ByteReader, BytesError } from '../../core/bytes.ts';
+import { isSeries } from '../modules/time-series.ts';
+import { contentOf } from '../modules/values.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
-import { decoderOf, rdbTypes } from './objects.ts';
+import { decoderOf, MODULE_VALUE, rdbTypes } from './objects.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { readBytes } from './strings.ts';
 import type { RdbCollection, RdbHash, RdbStream } from './values.ts';
@@ -13,7 +15,10 @@ export interface Fingerprint {
   readonly whole: number;
   /** Of a hash, the fields without an expiry, or 0 if it has none. Of a stream, its groups. Otherwise as `whole`. */
   readonly part: number;
-  /** Unix ms from which the value can change without a write: a field expires, or PFCOUNT caches its result. */
+  /**
+   * Unix ms from which the value can change without a write of a client: a field expires, PFCOUNT caches its result, or
+   * a time series gets its rules back.
+   */
   readonly changesAtMs: number;
 }
 
@@ -35,10 +40,12 @@ export function fingerprintOf(object: RawObject): Fingerprint {
     }
     if (decoderOf(type, new ByteReader(body)) !== undefined)
       return ofCollection(decodeObject(object) as RdbCollection);
+    if (type === MODULE_VALUE)
+      return plain(hashOfBytes(contentOf(object).bytes), isSeries({ object }) ? 0 : never);
   } catch (error) {
     if (!(error instanceof BytesError)) throw error;
   }
-  return plain(hashOfBytes(body));
+  return plain(hashOfBytes(body), isSeries({ object }) ? 0 : never);
 }
 
 function plain(hash: number, changesAtMs = never): Fingerprint {

@@ -40,6 +40,11 @@ export function isRefusedForNow(text: string): boolean {
   return /^(TRYAGAIN|CLUSTERDOWN|LOADING|BUSY|READONLY|MASTERDOWN|ASK)\b/.test(text);
 }
 
+/** TS.INFO of a key that is missing or has another type. */
+export function isNoSeries(text: string): boolean {
+  return /\bWRONGTYPE\b|TSDB: the key (does not exist|is not a TSDB key)/.test(text);
+}
+
 export function isReadOnly(text: string): boolean {
   return /\bREADONLY\b/.test(text);
 }

@@ -54,21 +54,23 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
   };
   const restoring = new Restoring({ files, scope, payloadVersion, nowMs, hasExpired }, writer, context);
-  const { written, already, expired, strayKeys, differing } = await restoring.run();
+  const { written, already, expired, strayKeys, ...existing } = await restoring.run();
   await untilReplicated(context);
   // The files of a plan may contain the same key.
-  const names = [...new Set(differing.map((key) => escapeBytes(key)))];
+  const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeBytes(key)))];
+  const [names, uncompared] = [namesOf(existing.differing), namesOf(existing.uncompared)];
   context.emit({
     type: 'keys-settled',
     written,
     already,
     expired,
     differing: names,
+    ...(uncompared.length > 0 && { uncompared }),
     ...(strayKeys > 0 && { strayKeys }),
     ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
   });
   if (context.signal.aborted) throw new Interrupted();
-  if (names.length > 0 || rejected.size > 0) throw notRestored(names, rejected);
+  if (names.length + uncompared.length + rejected.size > 0) throw notRestored(names, uncompared, rejected);
   return written > 0 ? 'done' : 'already';
 }
 
@@ -164,7 +166,11 @@ class Restoring {
 }
 
 /** `rejected`: the reply for each name. */
-function notRestored(differing: readonly string[], rejected: ReadonlyMap<string, string>): TribError {
+function notRestored(
+  differing: readonly string[],
+  uncompared: readonly string[],
+  rejected: ReadonlyMap<string, string>,
+): TribError {
   const lines: string[] = [];
   const hints = ['All other keys were restored.'];
   if (differing.length > 0) {
@@ -172,8 +178,15 @@ function notRestored(differing: readonly string[], rejected: ReadonlyMap<string,
       `*** ${differing.length} key(s) exist in the cluster with another value or time to live and were not restored:`,
       ...keyLines(differing),
     );
-    hints.push('To overwrite these too, restore again with --replace.');
   }
+  if (uncompared.length > 0) {
+    lines.push(
+      `*** ${uncompared.length} key(s) exist in the cluster and were not compared: their bytes differ from the backup, in a format that trib cannot read:`,
+      ...keyLines(uncompared),
+    );
+  }
+  const hasExisting = lines.length > 0;
+  if (hasExisting) hints.push('To overwrite these too, restore again with --replace.');
   if (rejected.size > 0) {
     lines.push(
       `*** ${rejected.size} key(s) have a value that the cluster rejects and were not restored:`,
@@ -183,7 +196,7 @@ function notRestored(differing: readonly string[], rejected: ReadonlyMap<string,
       'A rejected value is malformed, or needs a module or a newer server. To get it, load the file into a server of the version that wrote it.',
     );
   }
-  return new TribError(differing.length > 0 ? 'unsafe' : 'failed', lines.join('\n'), {
+  return new TribError(hasExisting ? 'unsafe' : 'failed', lines.join('\n'), {
     hint: hints.join(' '),
   });
 }

@@ -35,6 +35,7 @@ import type { Obstacles } from './obstacles.ts';
 import type { OwnCopies } from './proof/own-copies.ts';
 import { stateOf } from './proof/verdict.ts';
 import { type Copy, type KeyReplay, largeKeyBytes } from './replay.ts';
+import type { Series } from './series.ts';
 import type { Target } from './target.ts';
 
 export interface CopierParts {
@@ -43,6 +44,7 @@ export interface CopierParts {
   readonly large: KeyReplay;
   readonly obstacles: Obstacles;
   readonly copies: OwnCopies;
+  readonly series: Series;
   /** Called between recording values and writing them. */
   readonly beforeWrite: () => void;
 }
@@ -138,6 +140,7 @@ export class Copier {
       else writable.push(entry);
     }
     await copies.beforeWriting(writable);
+    this.#parts.series.onCopy(writable);
     this.#beginWrite();
     for (const entry of writable) if (!this.#writer.add(entry)) await this.#writer.drain();
     return oversized;

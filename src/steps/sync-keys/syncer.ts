@@ -33,6 +33,7 @@ import { OwnCopies } from './proof/own-copies.ts';
 import type { Watch } from './proof/watch.ts';
 import { countWrites, type WriteCount } from './proof/write-counts.ts';
 import { KeyReplay } from './replay.ts';
+import { Series } from './series.ts';
 import type { TakenOver } from './take-over.ts';
 import { Target } from './target.ts';
 import type { Usage } from './usage.ts';
@@ -56,6 +57,7 @@ export class Syncer {
   readonly #feeds: Feeds | undefined;
   readonly #target: Target;
   readonly #large = new KeyReplay();
+  readonly #series: Series;
   readonly #warnings = new Set<string>();
   /** Every database that was seen in use on the source. */
   readonly #databases = new Set<number>();
@@ -86,6 +88,7 @@ export class Syncer {
     this.#context = context;
     this.#checkpoint = checkpoint;
     this.#saved = saved;
+    this.#series = new Series(ends, context);
     this.#cutover = saved?.cutover;
     this.#target = new Target(ends.target, saved?.marks ?? [], context);
     const { copy = [], sweep = [], keys = [] } = saved?.left ?? {};
@@ -239,12 +242,14 @@ export class Syncer {
       large: this.#large,
       obstacles: this.obstacles,
       copies: this.copies,
+      series: this.#series,
     };
     const copier = new Copier({ ...parts, beforeWrite: () => this.#save() }, context);
     try {
       if (copiesFunctions) await this.#copyFunctions();
       // Changes are never held back for other clients: a sync that cannot keep up with them never ends.
-      const update = (): Promise<void> => this.#update(names, copier);
+      const update = async (): Promise<void> =>
+        this.#update(await this.#series.withDestinations(names), copier);
       await (context.pace?.throttle.suspended(update) ?? update());
       await this.#presentPass()?.advance({
         ...this.ends,
@@ -254,6 +259,7 @@ export class Syncer {
         context,
       });
       await copier.finish();
+      await this.#series.createRules();
       await this.#target.confirm(copier.hasWritten || copiesFunctions);
       if (context.signal.aborted) throw new Interrupted();
     } catch (error) {
@@ -273,6 +279,7 @@ export class Syncer {
   }
 
   #commit(startMs: number, { deferred }: Copier): void {
+    this.#series.confirm();
     this.#pass?.confirm();
     if (this.#pass?.isComplete === true) this.#pass = undefined;
     this.changes.addOverdue(deferred);
@@ -324,6 +331,7 @@ export class Syncer {
     this.usage?.add(write, effect);
     switch (effect.kind) {
       case 'keys':
+        this.#series.onWrite(write, effect.keys);
         for (const key of effect.keys) {
           this.#onKey(write.db, key, write);
           if (effect.otherDb !== undefined) this.#onKey(effect.otherDb, key, write);

@@ -7,6 +7,7 @@ import {
   normalSelection,
   type Selection,
 } from '../../core/selection.ts';
+import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import { infoDatabases } from '../../protocol/text/info.ts';
 import type { KeyName } from '../write/entries.ts';
@@ -69,6 +70,13 @@ export class Scope {
     const db = swapDatabase(name.db, this.selection.fromDb);
     if (!this.hasDatabase(db) || !this.hasKey(name.key)) return undefined;
     return db === name.db ? name : { ...name, db };
+  }
+
+  /** Like `fromSource`, for the rules of which at least one series is in scope. */
+  rulesFromSource(rules: readonly CompactionRule[]): CompactionRule[] {
+    return rules
+      .map((rule) => ({ ...rule, db: swapDatabase(rule.db, this.selection.fromDb) }))
+      .filter(({ db, source, destination }) => [source, destination].some((key) => this.has({ db, key })));
   }
 
   /** Includes keys that do not match, and keys that have expired but are not deleted yet. */

@@ -13,6 +13,7 @@ import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
 import { isWrongPassword } from '../../protocol/text/server-replies.ts';
 import { presenceCommands, presenceIn, unseen } from '../../survey/key-presence.ts';
 import { askSizes } from '../../survey/key-samples.ts';
+import { migrateWithRules } from '../series/migrate-rules.ts';
 import { BatchSize } from './batch-size.ts';
 import { type MigrateWay, migrateCommand, replyTimeoutMs } from './migrate.ts';
 import { refuseOversized } from './oversized.ts';
@@ -108,8 +109,9 @@ export class Sender {
     await pace?.throttle.giveWay(source, stop);
     await pace?.throttle.giveWay(target, stop);
     const keys = ([] as Buffer[]).concat(...batches);
-    const transmit = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
     const batch = { database: way.database ?? 0, keys };
+    const migrate = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
+    const transmit = (): Promise<Reply[]> => migrateWithRules({ ...ends, ...batch }, this.#context, migrate);
     const password = way.credentials?.password ?? '';
     const replies = await guards.of(target).send(batch, { emit, signal, lost }, transmit);
     const failure =

@@ -23,7 +23,12 @@ import {
   isUnreadablePayload,
 } from '../../protocol/text/server-replies.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
-import { type Copy, differenceBetween, transferToleranceMs } from '../copy-difference.ts';
+import {
+  type Copy,
+  type CopyDifference,
+  differenceBetween,
+  transferToleranceMs,
+} from '../copy-difference.ts';
 import { transferRetries } from '../migrate/migrate.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
 import { commandsOfReading, readCopies } from '../read-copies.ts';
@@ -63,10 +68,12 @@ export interface KeysWritten {
   already: number;
   /** Keys that existed with another value or time to live. */
   readonly differing: Buffer[];
+  /** Keys that existed with other bytes, which proves nothing for their type. */
+  readonly uncompared: Buffer[];
 }
 
 export class KeySender {
-  readonly result: KeysWritten = { written: 0, deleted: 0, already: 0, differing: [] };
+  readonly result: KeysWritten = { written: 0, deleted: 0, already: 0, differing: [], uncompared: [] };
   readonly #context: StepContext;
   readonly #destination: Destination;
   #isStopped = false;
@@ -269,9 +276,14 @@ export class KeySender {
       if (copy !== undefined && 'error' in copy) this.#judge(place, entry, copy.error, round, copy.command);
       // The key or its node has gone meanwhile.
       else if (found === undefined || copy?.object === undefined) round.retry(entry, round.reason);
-      else if (isRestored(entry, copy, found.serverClock)) this.result.already++;
-      else this.result.differing.push(Buffer.from(entry.key, 'latin1'));
+      else this.#countExisting(entry, differenceFrom(entry, copy, found.serverClock));
     }
+  }
+
+  #countExisting({ key }: Entry, difference: CopyDifference | undefined): void {
+    if (difference === undefined) this.result.already++;
+    else
+      this.result[difference === 'undecided' ? 'uncompared' : 'differing'].push(Buffer.from(key, 'latin1'));
   }
 
   #reportWritten(target: Address, keys: number): void {
@@ -281,10 +293,14 @@ export class KeySender {
 }
 
 /** Throws a TribError if the expiries cannot be compared. */
-function isRestored(entry: Entry, copy: Copy, { nowMs, unknown }: ServerClock): boolean {
+function differenceFrom(
+  entry: Entry,
+  copy: Copy,
+  { nowMs, unknown }: ServerClock,
+): CopyDifference | undefined {
   if (unknown !== undefined && entry.expireAtMs !== -1 && copy.expireAtMs !== -1) throw unknown;
   // Its slot may have moved since it was written.
-  return differenceBetween(entry, copy, { nowMs: nowMs(), toleranceMs: transferToleranceMs }) === undefined;
+  return differenceBetween(entry, copy, { nowMs: nowMs(), toleranceMs: transferToleranceMs });
 }
 
 /** Entries that one attempt leaves for the next. */

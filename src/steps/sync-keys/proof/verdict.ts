@@ -1,4 +1,6 @@
 /** Decides from the ledger whether a key on the target is as the sync has left it. Pure. */
+
+import { mayBeRewritten } from '../../../protocol/modules/values.ts';
 import { type Fingerprint, fingerprintOf, isStream } from '../../../protocol/rdb/fingerprint.ts';
 import { clockToleranceMs } from '../../../transfer/clock-warnings.ts';
 import type { Copy } from '../../../transfer/copy-difference.ts';
@@ -62,7 +64,9 @@ export function verdictOn(
   const found = copy && stateOf(copy);
   if (found !== undefined && candidates.some((written) => matches(found, written, circumstances)))
     return 'own';
-  const lacksFingerprint = candidates.some(({ kind }) => kind === 'edited' || (!found && kind === 'value'));
+  const hasValue = candidates.some(({ kind }) => kind === 'value');
+  if (hasValue && !isReported && mayBeRewritten(copy?.object)) return 'unknown';
+  const lacksFingerprint = candidates.some(({ kind }) => kind === 'edited') || (!found && hasValue);
   if (!lacksFingerprint || isReported) return 'foreign';
   // A sync never edits the groups of a stream.
   const hasOtherGroups =

@@ -1,0 +1,53 @@
+/** Words what happens to compaction rules that a copy cannot keep. Pure. */
+import { counted } from '../../core/counted.ts';
+import { escapeBytes } from '../../core/escape.ts';
+import {
+  aggregationOf,
+  type CompactionRule,
+  crossesSlots,
+  losesOpenBucket,
+} from '../../protocol/modules/compaction.ts';
+import { keyLines } from '../keys-differ.ts';
+
+export const maxRulesShown = 10;
+
+/** "2 compaction rules FATE:", then the commands that create them, as redis-cli reads them. */
+export function aboutRules(rules: readonly CompactionRule[], fate: string): string {
+  const commands = rules.slice(0, maxRulesShown).map((rule) => {
+    const place = rule.db === 0 ? '' : ` (database ${rule.db})`;
+    return `TS.CREATERULE ${quoted(rule.source)} ${quoted(rule.destination)} ${aggregationOf(rule)}${place}`;
+  });
+  const heading = `${counted(rules.length, 'compaction rule')} ${fate}:`;
+  return [heading, ...keyLines(commands, rules.length)].join('\n');
+}
+
+function quoted(key: string): string {
+  return `"${escapeBytes(Buffer.from(key.replace(/["\\]/g, '\\$&'), 'latin1'))}"`;
+}
+
+export const missedSamples =
+  'missed samples that are past their retention now, so some buckets are incomplete';
+
+/** What needs --allow-data-loss. `isDumped`: the values come from DUMP or MIGRATE, not from a file. */
+export function lossesOf(
+  rules: readonly CompactionRule[],
+  isDumped: boolean,
+): { readonly message: string; readonly remedy: string }[] {
+  const losses = [
+    {
+      lost: rules.filter(crossesSlots),
+      fate: 'cannot exist in a cluster, because the two time series are in different slots',
+      remedy:
+        'RENAME both series of each rule on the source, so that they share a hash tag. To copy them without these rules, add --allow-data-loss.',
+    },
+    {
+      lost: rules.filter((rule) => isDumped && !crossesSlots(rule) && losesOpenBucket(rule)),
+      fate: 'would lose a part of the bucket in progress, because the time series keeps its samples for less than one bucket, or has timestamps above 2^53',
+      remedy:
+        'To keep it, raise the RETENTION of the series with TS.ALTER, and wait for the next bucket. To accept one incomplete compacted sample for each rule, add --allow-data-loss.',
+    },
+  ];
+  return losses.flatMap(({ lost, fate, remedy }) =>
+    lost.length === 0 ? [] : { message: aboutRules(lost, fate), remedy },
+  );
+}
