@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest';
+import { Copier } from '../../src/steps/sync-keys/copier.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { KeySender } from '../../src/transfer/write/key-sender.ts';
 import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
@@ -79,6 +80,21 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
       );
     },
   );
+
+  if (engine === 'bundled')
+    it('notices a consumer that reads after a round has checked the target', async () => {
+      await using scene = await fromServer(engines);
+      await scene.from.call('XADD', 'jobs', '*', 'a', 1);
+      await scene.from.send('jobs', [['XGROUP', 'CREATE', 'jobs', 'workers', 0]]);
+      await scene.follow();
+      using update = vi.spyOn(Copier.prototype, 'update');
+      update.mockImplementationOnce(async function (this: Copier, ...args) {
+        await scene.to.send('jobs', [['XREADGROUP', 'GROUP', 'workers', 'one', 'STREAMS', 'jobs', '>']]);
+        return this.update(...args);
+      });
+      await scene.from.call('XADD', 'jobs', '*', 'a', 2);
+      await expect(scene.caughtUp()).rejects.toThrow('- jobs');
+    });
 
   it('notices a consumer on the target, which servers do not report', async () => {
     await using scene = await fromServer(engines);

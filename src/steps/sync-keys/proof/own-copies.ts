@@ -116,10 +116,11 @@ export class OwnCopies {
 
   /** Call this, and save the ledger, before values are written. Throws like `check`. */
   async beforeWriting(entries: readonly Entry[]): Promise<void> {
-    const { refusal, groupUses } = this.#watch;
-    if (refusal !== undefined) await this.#judgePresent(entries);
-    else if (groupUses > 0)
-      await this.#judgePresent(entries.filter(({ object }) => !object || isStream(object)));
+    const streams = entries.filter(({ object }) => !object || isStream(object));
+    if (this.#watch.refusal !== undefined) await this.#judgePresent(entries);
+    // The count from the start of the round is older than the changes that the round copies.
+    else if (streams.length > 0 && (await this.#watch.hasGroupUses(streams)))
+      await this.#judgePresent(streams);
     await this.#judgeBeforeWrite(entries);
     for (const entry of entries) this.ledger.record(entry, stateOf(entry));
     this.edited.forget(entries);

@@ -9,7 +9,7 @@ import { isUnavailable } from '../../../protocol/text/server-replies.ts';
 import type { DataSet } from '../../../transfer/live/data-set.ts';
 import type { Scope } from '../../../transfer/live/scope.ts';
 import type { Shard } from '../../../transfer/live/shard.ts';
-import { writingLane } from '../../../transfer/write/entries.ts';
+import { type KeyName, writingLane } from '../../../transfer/write/entries.ts';
 import { countGroupCalls } from './write-counts.ts';
 
 /** Beyond this, only the slots of further keys are remembered. */
@@ -52,6 +52,17 @@ export class Watch {
     await allEnded(shards.map((shard) => this.#catchUpWith(shard)));
   }
 
+  /** True if consumer groups have been used by now, as far as that concerns these keys. Throws a TribError. */
+  async hasGroupUses(names: readonly KeyName[]): Promise<boolean> {
+    if (this.groupUses > 0) return true;
+    const owners = new Set(names.map(({ key }) => this.#target.router.of(keySlot(key))?.id));
+    const masters = [...this.#masters.values()].filter(
+      ({ shard }) => owners.has(shard.id) || shard.importing.length > 0,
+    );
+    await allEnded(masters.map((watched) => this.#countGroupUses(watched, watched.shard)));
+    return this.groupUses > 0;
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const { invalidations } of this.#masters.values()) invalidations?.close();
@@ -60,16 +71,21 @@ export class Watch {
   async #catchUpWith(shard: Shard): Promise<void> {
     const watched = this.#masters.get(nameOf(shard));
     if (watched === undefined) return this.#begin(shard);
-    const [groupCalls, isWhole] = await Promise.all([
-      countGroupCalls(this.#target, shard),
+    const [, isWhole] = await Promise.all([
+      this.#countGroupUses(watched, shard),
       watched.invalidations?.catchUp() ?? true,
     ]);
-    if (groupCalls !== watched.groupCalls) this.groupUses++;
-    Object.assign(watched, { shard, groupCalls });
+    watched.shard = shard;
     if (isWhole) return;
     watched.invalidations?.close();
     this.#masters.delete(nameOf(shard));
     await this.#begin(shard);
+  }
+
+  async #countGroupUses(watched: Watched, shard: Shard): Promise<void> {
+    const groupCalls = await countGroupCalls(this.#target, shard);
+    if (groupCalls !== watched.groupCalls) this.groupUses++;
+    watched.groupCalls = groupCalls;
   }
 
   async #begin(shard: Shard): Promise<void> {
