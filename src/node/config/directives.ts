@@ -7,6 +7,7 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import { type Directive, INT_MAX, INT_MIN, LONG_MAX, row, UINT_MAX } from './directive.ts';
 import { anyOf, clamped, numeric, oneOf, text, yesNo } from './kinds.ts';
+import { laterDirectives } from './later-directives.ts';
 import { newerDirectives } from './newer-directives.ts';
 import { releaseNames } from './releases.ts';
 import {
@@ -366,5 +367,6 @@ export function directiveTable(): readonly Directive[] {
     row('tls-ciphers', text('', { emptyIsNone: true })),
     row('tls-ciphersuites', text('', { emptyIsNone: true })),
     ...newerDirectives,
+    ...laterDirectives,
   ];
 }

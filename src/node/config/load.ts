@@ -8,6 +8,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { splitArgs } from '../../protocol/resp/split-args.ts';
 import { globMatches } from '../../protocol/text/glob.ts';
 import type { Directive } from './directive.ts';
+import { checkLaterDirectives } from './later-directives.ts';
 import { fromPath, systemErrorText, toPath } from './special.ts';
 import type { ConfigStore } from './store.ts';
 import { quote, trimLine } from './value.ts';
@@ -241,7 +242,7 @@ export function configFailure(message: string): ConfigError {
 function checkTogether(store: ConfigStore): string | undefined {
   if (store.flag('cluster-enabled') && store.text('replicaof') !== '')
     return 'replicaof directive not allowed in cluster mode';
-  return undefined;
+  return checkLaterDirectives(store);
 }
 
 export interface LoadOptions {

@@ -37,6 +37,27 @@ describe('loading redis.conf and the command line', () => {
     return 'taken';
   };
 
+  it('ignores directives of later releases, and lists them for the warning', () => {
+    const lines = [
+      'backupdirname "backupdir"',
+      'cluster-bus-port-protected-mode no',
+      'cluster-announce-client-port 0',
+    ];
+    const store = load(['-', '--cluster-enabled', 'yes'], lines.join('\n'));
+    expect(store.withoutEffect()).toEqual(lines.map((line) => line.split(' ')[0]));
+    for (const more of ['', 'cluster-enabled yes\ntls-cluster yes'])
+      expect(load(['-'], `cluster-bus-port-protected-mode yes\n${more}`).withoutEffect()).toHaveLength(1);
+  });
+
+  it.each([
+    ['cluster-bus-port-protected-mode', 'yes'],
+    ['cluster-announce-client-port', '7000'],
+    ['preload-file', 'rdb:/data/dump.rdb'],
+    ['tls-expected-peer-name', 'node'],
+  ])('refuses %s %s, which it cannot ignore safely', (name, value) => {
+    expect(report(['--cluster-enabled', 'yes', `--${name}`, value])).toContain(name);
+  });
+
   it('supports comments, quotes, units, aliases and names in any case', () => {
     const path = write(
       'a.conf',
