@@ -6,8 +6,14 @@ import { type Command, type Reply, ReplyError, refusal } from '../client/command
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
 import { objectOfPayload } from '../protocol/rdb/raw-object.ts';
-import { isAccessDenied, isUnknownCommand, versionOf } from '../protocol/text/server-replies.ts';
+import {
+  isAccessDenied,
+  isRedirection,
+  isUnknownCommand,
+  versionOf,
+} from '../protocol/text/server-replies.ts';
 import type { Copy } from './copy-difference.ts';
+import { mayBePlain, readPlain, type Unread } from './plain-values.ts';
 import { clockOf, type ServerClock } from './server-clock.ts';
 
 /** For the throttle. */
@@ -19,10 +25,7 @@ export interface Copies {
   readonly serverClock: ServerClock;
 }
 
-export interface Unread {
-  readonly command: string;
-  readonly error: ReplyError;
-}
+export type { Unread };
 
 /** `asking`: the node imports the slots of the keys. Throws a TribError. */
 export async function readCopies(
@@ -31,7 +34,12 @@ export async function readCopies(
   asking: boolean,
   clock: Clock,
 ): Promise<Copies> {
-  const ask = (name: string): Promise<Reply[]> => askAbout(client, name, keys, asking);
+  const ask = (name: string): Promise<Reply[]> =>
+    askAbout(
+      client,
+      keys.map((key) => [name, key]),
+      asking,
+    );
   const info = await client.info('server');
   const serverClock = await clockOf(client, info, clock);
   const payloads = await ask('DUMP');
@@ -46,6 +54,23 @@ export async function readCopies(
     if (!Buffer.isBuffer(payload) || time === -2) return { object: undefined, expireAtMs: -1 };
     return { object: objectOfPayload(payload), expireAtMs: time === -1 ? -1 : startMs + Number(time) };
   });
+  const unknown = copies.flatMap((copy, index) =>
+    'object' in copy && mayBePlain(copy.object)
+      ? [{ ...copy, object: copy.object, key: keys[index] as Buffer, index }]
+      : [],
+  );
+  const results = await readPlain(unknown, (requests) =>
+    askAbout(
+      client,
+      requests.map(({ command }) => command),
+      asking,
+    ),
+  );
+  for (const [{ index, expireAtMs }, result] of results) {
+    if ('object' in result) copies[index] = { object: result.object, expireAtMs };
+    // After any other error, equal bytes can still show that two copies are equal.
+    else if (isRedirection(result.error.message)) copies[index] = result;
+  }
   return { copies, serverClock };
 }
 
@@ -55,11 +80,10 @@ function isUnavailable(reply: Reply): boolean {
 
 async function askAbout(
   client: NodeClient,
-  name: string,
-  keys: readonly Buffer[],
+  questions: readonly Command[],
   asking: boolean,
 ): Promise<Reply[]> {
-  const commands = keys.flatMap((key): Command[] => (asking ? [['ASKING'], [name, key]] : [[name, key]]));
+  const commands = asking ? questions.flatMap((question): Command[] => [['ASKING'], question]) : questions;
   const replies = await client.pipeline(commands, { repeatable: true });
   if (!asking) return replies;
   // Without ASKING the node would redirect, as if it did not have the key.

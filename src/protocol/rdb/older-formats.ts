@@ -14,7 +14,7 @@ import { writeBinarySortedSet, writeDecimalSortedSet } from './sorted-sets.ts';
 import { writeStream } from './stream-writer.ts';
 import { writeString } from './strings.ts';
 import type { RdbHash, RdbStream, RdbValue } from './values.ts';
-import { readsRdbVersion, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
+import { byteOfType, isOpcode, readsRdbVersion, VALKEY_RDB_VERSION, VALKEY_TYPES } from './version.ts';
 
 /** RDB types that this file writes. */
 const types = {
@@ -55,11 +55,23 @@ const EXPIRING_HASHES: readonly number[] = [22, 23, 24, 25, types.valkeyHash];
  * Throws UnsupportedType, or another BytesError for a malformed value.
  */
 export function objectFor(version: number, object: RawObject, nowMs: number): RawObject | undefined {
+  if (object.version !== undefined) {
+    if (readsRdbVersion(version, object.version)) return object;
+    const values = isOpcode(object.type) ? 'keys with metadata (opcode' : 'values in a newer format (type';
+    throw new UnsupportedType(
+      `${values} ${byteOfType(object.type)})`,
+      `a server that reads RDB version ${object.version}`,
+    );
+  }
   // A server may reject a hash with expired fields, so these are always decoded and filtered.
   if (!EXPIRING_HASHES.includes(object.type) && readsType(version, object.type)) return object;
   if (object.type === ARRAY) throw new UnsupportedType('arrays', 'Redis 8.8 or newer');
   const value = withoutExpired(decodeObject(object), nowMs);
-  if (value === undefined) return undefined;
+  return value === undefined ? undefined : encodeFor(version, value, nowMs);
+}
+
+/** Throws UnsupportedType. */
+export function encodeFor(version: number, value: RdbValue, nowMs: number): RawObject {
   const writer = new ByteWriter();
   const type = writeFor(version, value, writer, nowMs);
   return { type, body: Buffer.from(writer.bytes()) };

@@ -4,7 +4,7 @@
  */
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
-import { decoderOf, readObject } from './objects.ts';
+import { decoderOf, rdbTypes, readObject } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
 import { readBytes, readString } from './strings.ts';
@@ -15,6 +15,8 @@ import { byteOfType, familyOfVersion, typeOfByte } from './version.ts';
 export interface RawObject {
   readonly type: number;
   readonly body: Buffer;
+  /** Only for a type that trib does not know: the RDB version of its payload, which gives the number its meaning. */
+  readonly version?: number;
 }
 
 const VERSION_BYTES = 2;
@@ -33,10 +35,10 @@ export function payloadBytes({ body }: RawObject): number {
 }
 
 /** Returns the offset after the payload. */
-export function writePayload({ type, body }: RawObject, into: Buffer, start: number): number {
+export function writePayload({ type, body, version }: RawObject, into: Buffer, start: number): number {
   into[start] = byteOfType(type);
   into.set(body, start + 1);
-  const end = into.writeUInt16LE(payloadVersionOf(type), start + 1 + body.length);
+  const end = into.writeUInt16LE(version ?? payloadVersionOf(type), start + 1 + body.length);
   const crc = new Crc64().update(into, start, end);
   into.writeUInt32LE(crc.low, end);
   return into.writeUInt32LE(crc.high, end + 4);
@@ -46,10 +48,9 @@ export function writePayload({ type, body }: RawObject, into: Buffer, start: num
 export function objectOfPayload(payload: Buffer): RawObject | undefined {
   if (payload.length < 1 + FOOTER_BYTES) return undefined;
   const version = payload.readUInt16LE(payload.length - FOOTER_BYTES);
-  return {
-    type: typeOfByte(payload[0] as number, familyOfVersion(version)),
-    body: payload.subarray(1, -FOOTER_BYTES),
-  };
+  const type = typeOfByte(payload[0] as number, familyOfVersion(version));
+  const body = payload.subarray(1, -FOOTER_BYTES);
+  return rdbTypes.has(type) ? { type, body } : { type, body, version };
 }
 
 const STRING = 0;

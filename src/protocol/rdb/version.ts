@@ -44,6 +44,11 @@ export function beginsRdb(bytes: Buffer): boolean {
   return /^(?:REDIS|VALKEY)/.test(bytes.latin1Slice(0, MAGIC_BYTES));
 }
 
+/** True for the envelope in which Valkey 9.2 can compress a whole file. */
+export function beginsCompressed(bytes: Buffer): boolean {
+  return bytes.toString('latin1', 0, 3) === 'VCS';
+}
+
 /** Returns the version in the header of a file, or undefined if it is not an RDB file. */
 export function versionInMagic(magic: string): number | undefined {
   const digits = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(magic);
@@ -81,6 +86,11 @@ export function isVersionOfBundledNode(version: number): boolean {
 export function typeOfByte(byte: number, family: Family): number {
   const isOwn = family === 'valkey' && byte >= FIRST_OWN_TYPE && byte < FIRST_OPCODE;
   return isOwn ? VALKEY_TYPES + byte : byte;
+}
+
+/** Types are numbered upwards from 0, opcodes downwards from 255. */
+export function isOpcode(type: number): boolean {
+  return byteOfType(type) >= 128;
 }
 
 export function byteOfType(type: number): number {

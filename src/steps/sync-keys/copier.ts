@@ -139,7 +139,8 @@ export class Copier {
     }
     await copies.beforeWriting(writable);
     this.#beginWrite();
-    for (const entry of writable) if (!this.#writer.add(entry)) await this.#writer.drain();
+    for (const entry of writable)
+      if (!this.#writer.add(target.inBestEncoding(entry))) await this.#writer.drain();
     return oversized;
   }
 
@@ -229,7 +230,11 @@ export class Copier {
     await this.finish();
     for (const { db, key, moment, expireAtMs, object } of entries) {
       const hasExpiringFields = object !== undefined && isExpiringHash(object.type);
-      const copy = obstacles.has({ db, key }) ? undefined : { moment, expireAtMs, hasExpiringFields };
+      // The effect of a write on an unknown type is unknown too.
+      const copy =
+        obstacles.has({ db, key }) || object?.version !== undefined
+          ? undefined
+          : { moment, expireAtMs, hasExpiringFields };
       large.end({ db, key }, copy, clock.monotonicMs());
     }
     for (const key of oversized) await this.#copyLarge([key], true);

@@ -1,10 +1,16 @@
 /** Copies a list, set, sorted set or hash element by element, if it is too large for one DUMP or one RESTORE. */
-import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
-import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
+import { type Command, ConnectionLost, type Reply } from '../../client/command.ts';
+import { TribError } from '../../core/errors.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import { accepted, askWithExpiry, type SizedKey } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
+import {
+  askFieldExpiries,
+  askMemberExpiries,
+  hasExpiry,
+  lacksExpiries,
+} from '../../transfer/plain-values.ts';
 import type { Copy } from './replay.ts';
 
 const partBytes = 250_000;
@@ -52,14 +58,15 @@ export async function copyInParts(
   const { expireAtMs, moment } = start;
   const key = Buffer.from(name.key, 'latin1');
   let { to } = moment;
+  let lackedCommand: unknown;
   const ask = async (command: Command): Promise<Reply | undefined> => {
+    if (command[0] === lackedCommand) return undefined;
     const [answer] = (await source.ask([name], () => [command])) as [Answer];
     to = answer.moment.to;
     if (to.id !== moment.from.id) throw new ConnectionLost(`The key ${nameOfKey(name)} has moved.`);
-    const [reply] = answer.replies;
-    const lacksExpiry =
-      command[0] === 'HPEXPIRETIME' && reply instanceof ReplyError && isUnknownCommand(reply.message);
-    return lacksExpiry ? undefined : accepted(answer, String(command[0]))[0];
+    if (!lacksExpiries(command, answer.replies[0])) return accepted(answer, String(command[0]))[0];
+    lackedCommand = command[0];
+    return undefined;
   };
   const length = Number(start.reply);
   const each = Math.max(1, Math.min(maxPartElements, Math.floor((length * partBytes) / (name.bytes || 1))));
@@ -68,6 +75,8 @@ export async function copyInParts(
     await write([['UNLINK', key]]);
     for await (const part of partsOf(collection, key, length, each, ask)) {
       if (part.length === 0) continue;
+      if (collection.write === 'SADD' && hasExpiry(await ask(askMemberExpiries(key, part))))
+        throw new TribError('unsafe', 'The set is too large to be copied whole, and its members expire');
       // ZSCAN returns each member before its score.
       const args = collection.write === 'ZADD' ? part.toReversed() : part;
       const expiries = collection.write === 'HSET' ? await fieldExpiries(key, part, ask) : [];
@@ -105,7 +114,7 @@ async function* partsOf({ read }: Collection, key: Buffer, length: number, each:
 
 async function fieldExpiries(key: Buffer, pairs: readonly Buffer[], ask: Ask): Promise<Command[]> {
   const fields = pairs.filter((_, index) => index % 2 === 0);
-  const times = await ask(['HPEXPIRETIME', key, 'FIELDS', fields.length, ...fields]);
+  const times = await ask(askFieldExpiries(key, pairs));
   return fields.flatMap((field, index): Command[] => {
     const time = Array.isArray(times) ? Number(times[index]) : -1;
     if (time === -1) return [];

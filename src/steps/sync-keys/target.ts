@@ -1,6 +1,7 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
 import { ConnectionLost } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
+import { readsRdbVersion } from '../../protocol/rdb/version.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoKeyCount, infoVolatileKeys } from '../../protocol/text/info.ts';
 import { maxPayloadBytes, requestLimitSettings } from '../../protocol/text/request-limit.ts';
@@ -9,6 +10,8 @@ import { lackingDatabases } from '../../survey/databases.ts';
 import { commonPayloadVersion, formatsOf } from '../../transfer/backup/formats.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { allSlots, closedSlots, continues, type Shard, slotsInDoubt } from '../../transfer/live/shard.ts';
+import type { Plain } from '../../transfer/plain-values.ts';
+import { bytesOf, type Entry } from '../../transfer/write/entries.ts';
 import type { TargetMark } from './checkpoint.ts';
 
 /** The default of proto-max-bulk-len. */
@@ -87,6 +90,15 @@ export class Target {
       this.#databases.set(db, lacking.flat().length === 0);
     }
     return this.#databases.get(db) ?? true;
+  }
+
+  /** A value that was read with ordinary commands keeps its encoding if the masters read it: it may need less memory. */
+  inBestEncoding(entry: Entry & Plain): Entry {
+    const { original } = entry;
+    if (original?.version === undefined || !readsRdbVersion(this.payloadVersion, original.version))
+      return entry;
+    const unconverted = { ...entry, object: original };
+    return bytesOf(unconverted) > this.maxPayloadBytes ? entry : unconverted;
   }
 
   #slotsInDoubt(shards: readonly Shard[]): SlotSet {

@@ -4,8 +4,9 @@ import type { ClientPool } from '../../client/pool.ts';
 import { LAST_SHARED_VERSION, REDIS_8_VERSION, VALKEY_RDB_VERSION } from '../../protocol/rdb/version.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
-import { rdbVersionOf } from '../../protocol/text/releases.ts';
+import { isNewerThanKnown, rdbVersionOf } from '../../protocol/text/releases.ts';
 import { brandedVersion, isBundledNode, versionOf } from '../../protocol/text/server-replies.ts';
+import { askWrittenVersion } from '../migrate/payload-version.ts';
 
 export interface ServerFormat {
   readonly node: Peer;
@@ -23,7 +24,7 @@ export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promi
       const info = await pool.at(node).info('server');
       const payloadVersion = (await readsAllFormats(pool, node, info))
         ? VALKEY_RDB_VERSION
-        : rdbVersionOf(versionOf(info));
+        : await ownVersion(pool, node, info);
       return {
         node,
         name: `${formatAddress(node.address)} (${brandedVersion(info)})`,
@@ -34,6 +35,13 @@ export async function formatsOf(pool: ClientPool, nodes: readonly Peer[]): Promi
   );
   const shareValkeyFormat = formats.every(({ payloadVersion }) => payloadVersion >= VALKEY_RDB_VERSION);
   return shareValkeyFormat ? formats : formats.map(inRedisFamily);
+}
+
+/** A server that is newer than the table of releases reads at least the last format in it. */
+async function ownVersion(pool: ClientPool, node: Peer, info: InfoFields): Promise<number> {
+  const version = versionOf(info);
+  const written = isNewerThanKnown(version) ? await askWrittenVersion(pool.at(node), info) : undefined;
+  return written ?? rdbVersionOf(version);
 }
 
 /** Versions can only be compared within a family. */

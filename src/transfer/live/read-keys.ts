@@ -1,17 +1,19 @@
 /** Reads the present state of keys from their masters. Each function throws a TribError. */
-import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { mayBePlain, type Plain, readPlain } from '../plain-values.ts';
 import { millisecondsOf } from '../server-clock.ts';
 import { absent, type Entry, type KeyName } from '../write/entries.ts';
 import type { Answer, DataSet, Moment } from './data-set.ts';
+import { nameOfKey } from './scope.ts';
 
 export interface SizedKey extends KeyName {
   /** In memory; undefined if the server denies MEMORY USAGE. */
   readonly bytes: number | undefined;
 }
 
-export interface ReadKey extends Entry {
+export interface ReadKey extends Entry, Plain {
   readonly moment: Moment;
 }
 
@@ -53,11 +55,42 @@ export async function absentFrom(data: DataSet, names: readonly KeyName[]): Prom
 /** Values with their expiries. If a key changes meanwhile, the two may belong to different states. */
 export async function readKeys(data: DataSet, names: readonly KeyName[]): Promise<ReadKey[]> {
   const answers = await askWithExpiry(data, names, 'DUMP');
-  return names.map((name, index) => {
+  const keys = names.map((name, index): ReadKey => {
     const { reply, expireAtMs, moment } = answers[index] as Expiring;
     if (!Buffer.isBuffer(reply) || expireAtMs === -2) return { ...absent(name), moment };
     return { db: name.db, key: name.key, object: objectOfPayload(reply), expireAtMs, moment };
   });
+  return keys.some(({ object }) => mayBePlain(object)) ? inKnownEncodings(data, keys) : keys;
+}
+
+/** The moment of a key that is read again lasts until its last command, so that no write is replayed twice. */
+async function inKnownEncodings(data: DataSet, keys: readonly ReadKey[]): Promise<ReadKey[]> {
+  const unknown = keys.flatMap((read, index) => {
+    const { key, object, moment } = read;
+    return mayBePlain(object)
+      ? [{ key: Buffer.from(key, 'latin1'), object, read, index, to: moment.to }]
+      : [];
+  });
+  const results = await readPlain(unknown, async (requests) => {
+    const names = requests.map(({ of: { read }, command }) => ({ db: read.db, key: read.key, command }));
+    const answers = await data.ask(names, (_, { command }) => [command]);
+    return requests.map(({ of }, index) => {
+      const { moment, replies } = answers[index] as Answer;
+      if (moment.to.id !== of.to.id) throw new ConnectionLost(`The key ${nameOfKey(of.read)} has moved.`);
+      of.to = moment.to;
+      return replies[0] ?? null;
+    });
+  });
+  const all = [...keys];
+  for (const [{ read, index, to }, result] of results) {
+    if ('error' in result) {
+      if (result.error.code === 'WRONGTYPE')
+        throw new ConnectionLost(`The key ${nameOfKey(read)} was replaced.`);
+      throw refusal(read.moment.address, [result.command], result.error);
+    }
+    all[index] = { ...(result.object ? read : absent(read)), ...result, moment: { ...read.moment, to } };
+  }
+  return all;
 }
 
 interface Expiring {

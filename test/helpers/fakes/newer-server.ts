@@ -1,0 +1,110 @@
+/**
+ * A proxy that makes a server look newer than trib. Its snapshots have an unknown opcode, and DUMP returns unknown
+ * types, in bytes that differ between servers. The formats are invented.
+ */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { objectOfPayload, payloadOf, type RawObject } from '../../../src/protocol/rdb/raw-object.ts';
+import { array, bulk, integer, request } from '../../../src/protocol/resp/encode.ts';
+import { replyEnd } from '../clients/raw-reply.ts';
+
+const version = 79;
+/** The first byte of a payload, by the prefix of its key. Other keys keep their encoding. */
+const firstBytes: Readonly<Record<string, number>> = { new: 100, metadata: 243 };
+
+export class NewerServer implements Disposable {
+  port = 0;
+  /** Keys that RESTORE has received in an invented format. */
+  readonly restored = new Set<string>();
+  /** Replaces the header of a snapshot and its first opcode: ten characters, or "$&" to keep them. */
+  header = `REDIS00${version}\xf2`;
+  /** Awaited before a command is passed on. */
+  before: (args: readonly string[]) => unknown = () => {};
+  readonly #server = createServer({ noDelay: true });
+  readonly #sockets = new Set<Socket>();
+
+  static async inFrontOf({ port }: { readonly port: number }): Promise<NewerServer> {
+    const proxy = new NewerServer();
+    proxy.#server.on('connection', (near) =>
+      proxy.#relay(near, connect({ host: '127.0.0.1', port, noDelay: true })),
+    );
+    await once(proxy.#server.listen(0, '127.0.0.1'), 'listening');
+    proxy.port = (proxy.#server.address() as AddressInfo).port;
+    return proxy;
+  }
+
+  [Symbol.dispose](): void {
+    this.#server.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #relay(near: Socket, far: Socket): void {
+    for (const [one, other] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      this.#sockets.add(one);
+      one
+        .setEncoding('latin1')
+        .on('error', () => {})
+        .on('close', () => other.end());
+    }
+    const waiting: string[][] = [];
+    let sending: Promise<unknown> = Promise.resolve();
+    const onRequests = splitter((text) => {
+      const args = bulksIn(text, text.indexOf('$'));
+      waiting.push(args);
+      sending = sending.then(() => this.before(args)).then(() => far.write(this.#request(args), 'latin1'));
+    });
+    const onReplies = splitter((text) => near.write(this.#reply(waiting.shift() ?? [], text), 'latin1'));
+    near.on('data', onRequests);
+    far.on('data', (text: string) => {
+      if (/^P?SYNC$/.test(waiting[0]?.[0] ?? ''))
+        near.write(text.replace(/(?:REDIS0|VALKEY)\d{3}\xfa/, this.header), 'latin1');
+      else onReplies(text);
+    });
+  }
+
+  #request(args: string[]): string {
+    const [name, key = '', , payload = ''] = args;
+    if (name !== 'RESTORE' || objectOf(payload).version !== version) return request(args);
+    this.restored.add(key);
+    return request(args.with(3, objectOf(payload).body.latin1Slice(2)));
+  }
+
+  #reply([name, key = '', ...args]: readonly string[], reply: string): string {
+    if (name === 'SPEXPIRETIME')
+      return array(args.slice(2).map((member) => integer(member === 'expires' ? 4e12 : -1)));
+    if (!/^\$\d/.test(reply)) return reply;
+    const [text = ''] = bulksIn(reply, 0);
+    if (name === 'INFO') return bulk(text.replace(/redis_version:8\.\d+/, 'redis_version:8.99'));
+    const type = name === 'DUMP' ? firstBytes[key.split(':')[0] ?? ''] : undefined;
+    if (type === undefined && !(name === 'FUNCTION' && key === 'DUMP')) return reply;
+    const body = Buffer.from(`..${text}`, 'latin1');
+    body.writeUInt16LE(this.port);
+    return bulk(payloadOf({ type: type ?? 0, body, version }).latin1Slice());
+  }
+}
+
+function objectOf(payload: string): RawObject {
+  return objectOfPayload(Buffer.from(payload, 'latin1')) as RawObject;
+}
+
+/** Keeps binary strings as they are. */
+function bulksIn(text: string, start: number): string[] {
+  const bulks: string[] = [];
+  for (let at = start; at < text.length; at = replyEnd(text, at))
+    bulks.push(text.slice(text.indexOf('\n', at) + 1, replyEnd(text, at) - 2));
+  return bulks;
+}
+
+function splitter(onMessage: (text: string) => void): (chunk: string) => void {
+  let held = '';
+  return (chunk) => {
+    held += chunk;
+    for (let end = replyEnd(held, 0); end > 0; end = replyEnd(held, 0)) {
+      onMessage(held.slice(0, end));
+      held = held.slice(end);
+    }
+  };
+}
