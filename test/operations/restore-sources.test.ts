@@ -65,6 +65,14 @@ describe.each(['REDIS0015', 'REDIS0080', 'REDIS0099', 'VALKEY081'])('A file that
   });
 });
 
+it('A compressed file is refused with the way to load it', async () => {
+  const dir = newFolder();
+  writeFileSync(join(dir, 'dump.rdb'), 'VCS'.padEnd(100, '\x01'));
+  const { message, hint } = await refusalOf(dir);
+  expect(message).toContain('compressed');
+  expect(hint).toContain('valkey-server --dir');
+});
+
 describe('An append only file', () => {
   it('is restored if its snapshot has all writes', async () => {
     await restoreFrom(join((await dataFoldersOf('bundled')).rewritten, 'appendonlydir'));

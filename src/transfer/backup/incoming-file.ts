@@ -12,9 +12,6 @@ import type { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 export type Verification = Pick<BackupFile, 'rdbVersion' | 'keys' | 'strayKeys' | 'warning'>;
 
-export const howToLoadUnknown =
-  'Use a newer trib, or start a server of the version that wrote the file with a copy of it as dump.rdb and run trib import from there.';
-
 /** True if the error may come from a newer format rather than from damage. */
 export function isUnknownFormat(error: unknown, scanner: RdbScanner): error is RdbError {
   if (error instanceof RdbUnknownContent) return true;
@@ -57,7 +54,7 @@ export class IncomingFile {
     const checksum = new RdbFileChecksum();
     for await (const chunk of createReadStream(path)) checksum.feed(chunk);
     if (!checksum.end()) throw new RdbError(`${this.#unknown}, and no checksum (rdbchecksum is off)`);
-    const warning = `Only the checksum of this file of RDB version ${rdbVersion} was verified: ${this.#unknown}. This trib cannot restore it. ${howToLoadUnknown}`;
+    const warning = `Only the checksum of this file of RDB version ${rdbVersion} was verified: ${this.#unknown}. This trib cannot restore it without a server of the version that wrote it; trib restore names the commands.`;
     return { rdbVersion, keys: Math.max(this.#keys, declaredKeys), ...stray, warning };
   }
 

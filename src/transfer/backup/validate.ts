@@ -17,10 +17,11 @@ import { type RdbItem, type RdbKey, RdbScanner } from '../../protocol/rdb/scanne
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { beginsAppendOnly, needsReplay, readBytesAt, stemOf } from './append-only.ts';
-import { howToLoadUnknown, isUnknownFormat } from './incoming-file.ts';
+import { isUnknownFormat } from './incoming-file.ts';
 import type { ListedFile } from './list-files.ts';
 import type { KeysBySlot } from './moved-slots.ts';
 import { judgeRest } from './rest-of-file.ts';
+import { refuseCompressed, unknownFormat } from './unknown-format.ts';
 
 const chunkBytes = 256 * 1024;
 
@@ -166,11 +167,7 @@ export async function* readItems(
     scanner.end();
   } catch (error) {
     if (!isUnknownFormat(error, scanner)) throw asDamage(file, error);
-    throw new TribError(
-      'unsafe',
-      `${basename(file)} (RDB version ${scanner.version}) cannot be restored: ${error.message}.`,
-      { hint: howToLoadUnknown },
-    );
+    throw unknownFormat(file, scanner.version, error.message);
   }
 }
 
@@ -206,6 +203,7 @@ async function readSums(
   const [sha256, checksum] = [createHash('sha256'), new RdbFileChecksum()];
   let bytes = 0;
   try {
+    await refuseCompressed(file);
     for await (const { chunk, rdb } of chunksOf(file, onBytes)) {
       checksum.feed(rdb);
       sha256.update(chunk);
