@@ -34,6 +34,8 @@ export type FindingKind =
   | 'majority-at-risk'
   | 'uneven-masters'
   | 'configuration-drift'
+  | 'missing-index'
+  | 'unknown-indexes'
   | 'master-without-replica'
   | 'not-serving'
   | 'refuses-writes'

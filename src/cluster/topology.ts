@@ -5,6 +5,7 @@
 
 import { getOrAdd, groupBy } from '../core/collections.ts';
 import { shortId } from '../core/short-id.ts';
+import type { Modules } from '../protocol/modules/loaded.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import type { SlotRange } from '../protocol/slots/slot-set.ts';
 import { type Address, byAddress, formatAddress, isLoopback } from '../protocol/text/addresses.ts';
@@ -54,6 +55,8 @@ export interface NodeView {
   readonly users?: Users | undefined;
   /** Its INFO, queried together with the settings. */
   readonly info?: InfoFields | undefined;
+  /** Its modules; empty unless the settings were queried. */
+  readonly modules?: Modules;
   /** Present if a check has found that it holds writes. */
   readonly pause?: Pause | undefined;
   /** Atomic slot migrations in progress, if they were queried and the server supports them. */

@@ -18,6 +18,7 @@ import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { untilReplicasSync } from './new-replicas.ts';
+import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import { Inspector } from './preflight/inspector.ts';
 import { askWeakenings } from './preflight/resilience.ts';
@@ -99,6 +100,7 @@ export async function* runPlan(
     if (failure !== undefined) throw failure;
     if (tally.isComplete)
       for (const message of await askWeakenings(present, context.pool)) yield warning(message);
+    for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     guards.close();

@@ -7,7 +7,13 @@ import { isFailing } from '../cluster/merge.ts';
 import type { NodeView, Replication } from '../cluster/topology.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type InfoFields, infoKeyCount, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import {
+  type InfoFields,
+  infoKeyCount,
+  infoLoadedModules,
+  infoNumber,
+  parseInfo,
+} from '../protocol/text/info.ts';
 import { NodesParser } from '../protocol/text/many-nodes.ts';
 import {
   isBundledNode,
@@ -140,6 +146,7 @@ async function askView(
     settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length, -1)) : undefined,
     users: settings ? usersOf(answers.at(-1)) : undefined,
     info: settings ? info : undefined,
+    modules: infoLoadedModules(String(answers[2])),
     migrations:
       forMigrations.length === 0 || migrationsOf === undefined
         ? undefined

@@ -4,7 +4,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoModules, parseInfo } from '../../protocol/text/info.ts';
+import { infoLoadedModules, infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { librariesIn } from '../../steps/copy-functions.ts';
@@ -31,6 +31,7 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
     name: formatAddress(client.address),
     info,
     modules: infoModules(String(text)),
+    loadedModules: infoLoadedModules(String(text)),
     settings,
     hasPassword: Boolean(secrets?.get('requirepass')),
     lacksMasterauth: secrets?.get('masterauth') === '',

@@ -1,12 +1,14 @@
 /** Defines the facts that the rules of the preflight judge, and the form of a rule. */
 
 import type { Users } from '../../cluster/acl-users.ts';
+import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
+import type { Modules } from '../../protocol/modules/loaded.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import type { InfoFields } from '../../protocol/text/info.ts';
 import type { ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -21,8 +23,27 @@ export interface Facts {
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
   readonly outlook: Outlook;
+  readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
+}
+
+export interface ModuleFacts {
+  /** The servers that send keys, and, if they have search indexes, the masters that get them. */
+  readonly sources: readonly ModuleHost[];
+  readonly targets: readonly ModuleHost[];
+  readonly gaps: readonly IndexGap[];
+  /** Indexes whose masters all leave the cluster or become replicas. */
+  readonly lostIndexes: readonly string[];
+  readonly followers: readonly Follower[];
+}
+
+/** A replica of a master with modules. */
+export interface Follower {
+  readonly master: ModuleHost;
+  readonly replica: ModuleHost;
+  /** True if the plan makes it one; otherwise the plan gives its master keys. */
+  readonly isNew: boolean;
 }
 
 /** The cluster after the plan. */
@@ -42,6 +63,8 @@ export interface Server {
   /** Includes the statistics of commands. */
   readonly info: InfoFields;
   readonly modules: readonly string[];
+  /** The same, with their versions. */
+  readonly loadedModules: Modules;
   /** Undefined if CONFIG is denied. */
   readonly settings: ReadonlyMap<string, string> | undefined;
   /** Both are false if CONFIG is denied. */
@@ -88,6 +111,7 @@ export type Mismatch =
   | { readonly kind: 'databases'; readonly databases: readonly number[] }
   | { readonly kind: 'modules'; readonly modules: readonly string[] }
   | { readonly kind: 'unknown types' }
+  | { readonly kind: 'untested types'; readonly types: readonly string[] }
   /** `type`: "hash" for one whose fields expire, otherwise a type of one of the modules. */
   | {
       readonly kind: 'key';

@@ -15,6 +15,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { askSourceInfo, poolOfSource } from '../../steps/import-keys/source.ts';
 import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
+import { askModuleFacts } from './ask-modules.ts';
 import { askServer } from './ask-server.ts';
 import { chooseDialect } from './choose-engine.ts';
 import {
@@ -80,6 +81,7 @@ export class Inspector {
       const outlook = await askOutlook(present, topology, serversOf(routes), pool);
       const facts = {
         outlook,
+        modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
         plan,
         topology,
         options: this.#context,

@@ -2,11 +2,11 @@
  * Finds what the target of a route cannot read: the format of the source, its databases, or some of its types.
  * Changes nothing, and sends nothing to servers that are alike and use only database 0.
  */
+
 import { ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { databasesOfStep, fromDbOfStep } from '../../plan/steps/import-keys.ts';
-import { VECTOR_SET } from '../../protocol/rdb/vector-sets.ts';
 import { familyOfVersion, LAST_SHARED_VERSION } from '../../protocol/rdb/version.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -22,12 +22,11 @@ import { lackingDatabases } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import { askReadsVersion, askWrittenVersion, versionIn } from '../../transfer/migrate/payload-version.ts';
 import { isWritten, type Mismatch, type Route, type Server } from './facts.ts';
+import { ModuleTypes } from './module-types.ts';
 
 type Connect = (server: Server) => NodeClient;
 type Pair = Route & { readonly source: Server };
 
-/** Replies of TYPE that need no module. */
-const coreTypes = new Set(['none', 'string', 'list', 'set', 'zset', 'hash', 'stream', 'array']);
 const scanCount = 1000;
 
 /** A restore and a sync convert values, and check key by key. Throws a TribError. */
@@ -76,34 +75,25 @@ async function compareTypes(
   connect: Connect,
 ): Promise<Mismatch[]> {
   const { source, target } = pair;
-  const modules = modulesOf(source).filter((name) => !modulesOf(target).includes(name));
-  const loaded = modules.filter((name) => name !== VECTOR_SET);
+  const types = new ModuleTypes(source, target, nodeById(topology, target.id)?.slots ?? [], connect);
   // A bundled node writes an old format, except for these hashes.
   const lacksFieldExpiry =
     isBundledNode(source.info) &&
     !isBundledNode(target.info) &&
     rdbVersionOf(versionOf(target.info)) <= LAST_SHARED_VERSION;
-  if (modules.length === 0 && !lacksFieldExpiry) return [];
-  // No server reports which module has which type, so any missing one may have it.
-  const modulesFor = (type: string): string[] =>
-    coreTypes.has(type) ? [] : type === VECTOR_SET ? modules.filter((name) => name === type) : loaded;
+  if (!types.mayDiffer && !lacksFieldExpiry) return [];
   const slots = slotsOf(pair, topology);
   for (const database of databases) {
     const client = connect(source).in(database);
     for await (const keys of typedKeys(client, slots)) {
       if (keys === 'denied') return [{ kind: 'unknown types' }];
-      const found =
-        keys.find(({ type }) => modulesFor(type).length > 0) ??
-        (lacksFieldExpiry ? await findExpiringHash(client, keys) : undefined);
-      if (found !== undefined) return [{ kind: 'key', ...found, modules: modulesFor(found.type) }];
+      const unreadable = await types.findUnreadable(client, keys);
+      if (unreadable !== undefined) return [unreadable];
+      const hash = lacksFieldExpiry ? await findExpiringHash(client, keys) : undefined;
+      if (hash !== undefined) return [{ kind: 'key', ...hash, modules: [] }];
     }
   }
-  return loaded.length === 0 ? [] : [{ kind: 'modules', modules: loaded }];
-}
-
-/** Valkey 9.1 lists its Lua interpreter as a module. */
-function modulesOf({ info, modules }: Server): readonly string[] {
-  return isBundledNode(info) ? [VECTOR_SET] : modules.filter((name) => name !== 'lua');
+  return types.doubts();
 }
 
 /** Undefined for a replica, which gets all keys. */

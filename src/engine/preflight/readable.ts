@@ -49,6 +49,11 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
         outcome: 'unknown',
         message: `${to} lacks types that ${from} has. It is unknown whether a key uses them, because SCAN or TYPE was refused.`,
       };
+    case 'untested types':
+      return {
+        outcome: 'unknown',
+        message: `It is unknown whether ${to} can read the ${listOf('type', mismatch.types)} of ${from}: their modules differ, and a test needs DUMP, RESTORE and a target of version 7 or newer that has a slot.`,
+      };
     case 'databases':
       return {
         outcome: keys > 0 ? 'refused' : 'warning',
@@ -58,14 +63,14 @@ function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
     case 'modules':
       return {
         outcome: 'warning',
-        message: `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. No key that it receives has the type of a module.`,
+        message: `${target.name} lacks the ${listOf('module', mismatch.modules)} of ${source.name}. It can read the types of the keys that it receives.`,
       };
     case 'key': {
       const { key, type, modules } = mismatch;
       const [what, needed] =
         modules.length === 0
           ? ['its fields have times to live', 'Redis 7.4, Valkey 9 or newer']
-          : [`it has the type ${type}`, `a server with the ${listOf('module', modules)}`];
+          : [`it has the type ${type}`, `a server with the ${listOf('module', modules)} of ${source.name}`];
       return {
         outcome: 'refused',
         message: `${to} cannot read the key "${escapeBytes(key)}" of ${from}: ${what}.`,

@@ -7,6 +7,8 @@ import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
 import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
+import { indexesRule } from './indexes.ts';
+import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
@@ -17,11 +19,14 @@ import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 const rules: readonly Rule[] = [
   rightsRule,
   readableRule,
+  replicaModulesRule,
+  unknownModulesRule,
   bestCopyRule,
   roomRule,
   writesRule,
   largeKeysRule,
   functionsRule,
+  indexesRule,
   usersRule,
   replicasRule,
   masterauthRule,

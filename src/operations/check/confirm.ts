@@ -13,6 +13,7 @@ import type { Address } from '../../protocol/text/addresses.ts';
 import { askMisplacedSlots } from '../../survey/misplaced-keys.ts';
 import { withPauses } from '../../survey/pauses.ts';
 import { survey } from '../../survey/survey.ts';
+import { indexFindings } from './indexes.ts';
 
 /** A node opens a lost link again within 100 ms. */
 const reconnectMs = 300;
@@ -33,9 +34,13 @@ export async function confirmedFindings(
     const jobs = await runningJobs(pool, answeringMasters(topology), clock);
     if (jobs.length > 0) findings = findings.filter((finding) => !isOfTemporarySetting(finding));
   }
-  return hasErrors(findings)
-    ? findings
-    : [...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'), ...findings];
+  if (hasErrors(findings)) return findings;
+  const all = [
+    ...misplacedKeys(topology, await askMisplacedSlots(pool, topology), 'warning'),
+    ...(await indexFindings(pool, topology)),
+    ...findings,
+  ];
+  return all.sort((a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'));
 }
 
 function mayPass({ kind }: Finding): boolean {

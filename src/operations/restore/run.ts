@@ -16,6 +16,7 @@ import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
 import { Holdable } from '../../transfer/backup/holdable.ts';
+import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { type Listing, listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clockWarnings } from '../../transfer/clock-warnings.ts';
@@ -72,6 +73,8 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
       ...((hasPatterns || selection.fromDb !== undefined) && { chosen: { selection, keys: choice.keys } }),
       functions: options.functions ?? true,
     });
+    const leftOut = await askLeftOut(files, masters, context.pool);
+    for (const message of [...(holdable?.warnings ?? []), ...leftOut]) yield warning(message);
     yield yield* runPlan(plan, topology, context);
   });
 }

@@ -18,6 +18,7 @@ import {
   merged,
 } from '../../steps/sync-keys/functions.ts';
 import { Choice } from '../../transfer/backup/choice.ts';
+import { askLeftOut } from '../../transfer/backup/left-out.ts';
 import { listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
@@ -26,6 +27,7 @@ import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './compare-backup.ts';
 import { compareLive } from './compare-live.ts';
 import { Findings } from './findings.ts';
+import { compareIndexes } from './indexes.ts';
 import { Reading } from './reading.ts';
 
 export interface VerifyOptions extends SeededOptions, Selection {
@@ -100,6 +102,7 @@ async function withSource(ends: Ends, findings: Findings, context: Context & Ver
     });
     addLibraries(differences, findings);
   }
+  warnOf(await reading.retry(() => compareIndexes(ends)), context);
   await compareLive(ends, maxLagMs, findings, reading);
 }
 
@@ -119,6 +122,7 @@ async function withBackup(dir: string, findings: Findings, context: Context & Ve
     const reading = new Reading([ends.target], ends.scope, context);
     if (context.functions !== false)
       addLibraries(await reading.retry(() => compareLibraries(librariesIn(files), ends)), findings);
+    warnOf(await reading.retry(() => askLeftOut(files, ends.target.shards, ends.target.pool)), context);
     await compareBackup(files, ends, findings, reading);
   } finally {
     ends.target.close();

@@ -10,6 +10,7 @@ import {
   type Selection,
   savedSelectionFields,
 } from '../../core/selection.ts';
+import type { AuxData } from '../../protocol/modules/aux-data.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
 import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
@@ -146,6 +147,8 @@ export interface FoundFile extends VerifiedFile {
   readonly keys: number;
   /** Code of each function library, latin1. */
   readonly functions: readonly string[];
+  /** What modules have stored outside the keys. */
+  readonly moduleData?: readonly AuxData[];
   /** Keys in other databases. */
   readonly otherKeys: number;
   /** Keys outside its slots, which the other numbers do not include. */

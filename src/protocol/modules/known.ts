@@ -12,10 +12,21 @@ export type Comparison = 'bytes' | 'json' | 'top-k' | 'time series' | 'vector se
 export interface KnownModule {
   /** What servers call it in INFO and MODULE LIST. */
   readonly names: readonly string[];
+  /** Tells it from a later entry of the same name: it has only versions below this one. */
+  readonly versionsBelow?: number;
+  /** It is part of the servers that list it. */
+  readonly isBuiltIn?: true;
   /** The types of its keys, as TYPE and RDB files name them. */
   readonly types: Readonly<Record<string, Comparison>>;
   /** What it keeps outside keys, and the types under which a snapshot has that as auxiliary data. */
-  readonly outsideKeys?: { readonly what: 'search indexes'; readonly types: readonly string[] };
+  readonly outsideKeys?: {
+    readonly what: 'search indexes';
+    readonly types: readonly string[];
+    /** Earlier versions write auxiliary data even if they have none. */
+    readonly omitsEmptySince?: number;
+  };
+  /** A form of FT.CREATE that succeeds although some masters have the index. */
+  readonly createsMissingIndex?: string;
   /** What DUMP, and so MIGRATE, leaves out. Snapshots and atomic migration keep it. */
   readonly dumpOmits?: 'compaction rules';
   /** Commands that also write the destinations of their keys' rules, without naming them. */
@@ -23,13 +34,23 @@ export interface KnownModule {
 }
 
 export const SERIES_TYPE = 'TSDB-TYPE';
+export const INDEX_TYPE = 'ft_index0';
+export const DICTIONARY_TYPE = 'scdtype00';
 
 export const knownModules: readonly KnownModule[] = [
   {
-    // RediSearch and valkey-search.
+    // valkey-search, according to its source.
+    names: ['search'],
+    versionsBelow: 20000,
+    types: {},
+    outsideKeys: { what: 'search indexes', types: ['Vk-Search'] },
+  },
+  {
+    // RediSearch.
     names: ['search', 'searchlight'],
     types: {},
-    outsideKeys: { what: 'search indexes', types: ['ft_index0', 'scdtype00'] },
+    outsideKeys: { what: 'search indexes', types: [INDEX_TYPE, DICTIONARY_TYPE], omitsEmptySince: 80000 },
+    createsMissingIndex: 'FT._CREATEIFNX',
   },
   {
     names: ['timeseries'],
@@ -39,8 +60,10 @@ export const knownModules: readonly KnownModule[] = [
   },
   // RedisJSON and valkey-json.
   { names: ['ReJSON', 'json'], types: { 'ReJSON-RL': 'json' } },
+  // valkey-bloom. Its type is not listed, because no comparison of it was tested.
+  { names: ['bf'], versionsBelow: 20000, types: {} },
   {
-    // RedisBloom. valkey-bloom has the same name, but another type.
+    // RedisBloom.
     names: ['bf'],
     types: {
       'MBbloom--': 'bytes',
@@ -50,13 +73,20 @@ export const knownModules: readonly KnownModule[] = [
       'TopK-TYPE': 'top-k',
     },
   },
-  { names: ['vectorset'], types: { vectorset: 'vector set' } },
+  { names: ['vectorset'], isBuiltIn: true, types: { vectorset: 'vector set' } },
   // Valkey 9.1 lists its Lua interpreter as a module.
-  { names: ['lua'], types: {} },
+  { names: ['lua'], isBuiltIn: true, types: {} },
 ];
 
-export function moduleNamed(name: string): KnownModule | undefined {
-  return knownModules.find(({ names }) => names.includes(name));
+/** `what`: "module tally". */
+export function limitsOfUnknown(what: string): string {
+  return `trib does not know the ${what}. It carries keys as they are, but cannot promise the rest: data outside keys, what DUMP leaves out, and keys that a command writes without naming them.`;
+}
+
+export function moduleNamed(name: string, version = Number.MAX_SAFE_INTEGER): KnownModule | undefined {
+  return knownModules.find(
+    ({ names, versionsBelow = Number.POSITIVE_INFINITY }) => names.includes(name) && version < versionsBelow,
+  );
 }
 
 export function moduleOfType(type: string): KnownModule | undefined {

@@ -2,7 +2,9 @@
  * Splits an RDB file into raw values for RESTORE. It only decodes the keys. It holds at most one chunk, or twice the
  * size of a single value. The checksum is verified at the end, so do not rely on any value before `end` succeeds.
  */
+
 import type { ByteReader } from '../../core/bytes.ts';
+import { type AuxData, describeAux } from '../modules/aux-data.ts';
 import { printableKey, RdbError } from './errors.ts';
 import type { RawObject } from './raw-object.ts';
 import { skipObject, unsupportedTypeName } from './skip.ts';
@@ -28,6 +30,8 @@ interface ScanOptions extends Partial<Pick<WalkOptions, 'anyVersion' | 'checksum
 export class RdbScanner {
   /** The auxiliary fields "ctime" and "repl-id", once they are read. */
   readonly aux = new Map<string, string>();
+  /** The auxiliary data of modules that was read, unless it is empty. */
+  readonly moduleData: AuxData[] = [];
   #items: RdbItem[] = [];
   #declaredKeys = 0;
   #fileBytes = 0;
@@ -43,6 +47,10 @@ export class RdbScanner {
           if (name === 'ctime' || name === 'repl-id') this.aux.set(name, value);
         },
         functionLibrary: (code) => this.#items.push({ kind: 'function', code }),
+        moduleAux: (body) => {
+          const data = describeAux(body);
+          if (data !== undefined) this.moduleData.push(data);
+        },
         database: () => {},
         keyCount: (_, keys) => {
           this.#declaredKeys += keys;

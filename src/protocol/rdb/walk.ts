@@ -13,7 +13,7 @@ import { Crc64 } from './crc64.ts';
 import { printableKey, RdbChecksumError, RdbError, RdbUnknownContent } from './errors.ts';
 import { readLength } from './lengths.ts';
 import { skipModuleAux } from './modules.ts';
-import { rdbTypes } from './objects.ts';
+import { MODULE_VALUE, rdbTypes } from './objects.ts';
 import { opcodes } from './opcodes.ts';
 import { type ObjectWalk, skipObject, walkOver } from './skip.ts';
 import { readString } from './strings.ts';
@@ -44,6 +44,8 @@ export interface RdbVisitor {
   aux(name: string, value: string): void;
   /** The code of a function library, as for FUNCTION LOAD. */
   functionLibrary(code: string): void;
+  /** Auxiliary data of a module, from its ID to its end mark. `body` is only valid during the call. */
+  moduleAux?(body: Buffer): void;
   /** The keys that follow belong to this database. */
   database(db: number): void;
   /** The number of keys that follow for this database, according to the file. Do not allocate memory based on it. */
@@ -278,7 +280,7 @@ export class RdbWalk {
         this.#visitor.aux(readString(reader), readString(reader));
         break;
       case opcodes.moduleAux:
-        skipModuleAux(reader);
+        this.#readModuleAux(reader);
         break;
       case opcodes.function2:
         this.#visitor.functionLibrary(readString(reader));
@@ -295,6 +297,14 @@ export class RdbWalk {
       default:
         this.#readKey(reader, type);
     }
+  }
+
+  #readModuleAux(reader: ByteReader): void {
+    // It has the form of a module's value and can be as large, so it is measured like one.
+    this.#valueAt = reader.offset;
+    this.#valueType = MODULE_VALUE;
+    skipModuleAux(reader);
+    this.#visitor.moduleAux?.(reader.bytes.subarray(this.#valueAt, reader.offset));
   }
 
   #readSlotImport(reader: ByteReader): void {

@@ -49,9 +49,14 @@ export function infoVolatileKeys(fields: InfoFields): number {
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
-/** Names of the loaded modules, from the text of INFO: the field "module" is repeated for each. */
+/** The loaded modules, from the text of INFO: the field "module" is repeated for each. */
+export function infoLoadedModules(text: string): { name: string; version: number }[] {
+  const lines = text.matchAll(/^module:name=([^,\s]+)(?:,ver=(\d+))?/gm);
+  return Array.from(lines, ([, name = '', version = 0]) => ({ name, version: Number(version) }));
+}
+
 export function infoModules(text: string): string[] {
-  return Array.from(text.matchAll(/^module:name=([^,\s]+)/gm), ([, name = '']) => name);
+  return infoLoadedModules(text).map(({ name }) => name);
 }
 
 /** The statistics of one command since the start of the server, or CONFIG RESETSTAT. */

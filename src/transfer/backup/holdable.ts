@@ -2,23 +2,24 @@
  * Checks before a restore whether the cluster can hold the keys of a file: their databases, types and modules.
  * Reports the keys that it cannot hold with the reason.
  */
-import { ReplyError } from '../../client/command.ts';
+
 import type { ClientPool } from '../../client/pool.ts';
 import type { ClusterNode } from '../../cluster/topology.ts';
 import { ByteReader, BytesError } from '../../core/bytes.ts';
 import type { Clock } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
+import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { limitsOfUnknown, moduleOfType } from '../../protocol/modules/known.ts';
 import { readModuleName } from '../../protocol/rdb/modules.ts';
 import { MODULE_VALUE } from '../../protocol/rdb/objects.ts';
 import { objectFor, UnsupportedType } from '../../protocol/rdb/older-formats.ts';
-import { payloadOf } from '../../protocol/rdb/raw-object.ts';
 import type { RdbKey } from '../../protocol/rdb/scanner.ts';
-import { keySlot } from '../../protocol/slots/key-slot.ts';
-import { hasFunctions, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
+import { hasFunctions } from '../../protocol/text/server-replies.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { keyLines } from '../keys-differ.ts';
+import { askReadsValue } from '../module-probe.ts';
 import { earliestClock, type ServerClock } from '../server-clock.ts';
 import { commonPayloadVersion, formatsOf, type ServerFormat } from './formats.ts';
 
@@ -48,6 +49,7 @@ export class Holdable {
   readonly #formats: readonly ServerFormat[];
   readonly #payloadVersion: number;
   readonly #found = new Map<string, Concerned>();
+  readonly #unknownTypes = new Set<string>();
   /** Results by database number or module type ID. */
   readonly #asked = new Map<number | string, Promise<Obstacle | undefined>>();
 
@@ -82,6 +84,12 @@ export class Holdable {
       return undefined;
     }
     return this.#ask(key, nowMs);
+  }
+
+  /** About the keys that were checked. */
+  get warnings(): string[] {
+    const types = [...this.#unknownTypes].sort();
+    return types.length === 0 ? [] : [limitsOfUnknown(listOf('module type', types))];
   }
 
   checkFunctions(functions: readonly string[]): void {
@@ -157,40 +165,17 @@ export class Holdable {
     return undefined;
   }
 
-  /**
-   * RESTORE decodes a value before it checks the time to live, and creates no key that has expired. So it shows
-   * whether the master has the module without changing anything. Servers before 7.0 may create such a key briefly;
-   * for them, only check whether they have any module.
-   */
   async #obstacleOfModule({ object }: RdbKey): Promise<Obstacle | undefined> {
     const type = readModuleName(new ByteReader(object.body));
-    const payload = payloadOf(object);
+    if (moduleOfType(type) === undefined) this.#unknownTypes.add(type);
     for (const { node, name, payloadVersion } of this.#formats) {
-      const key = keyIn(this.#masters.find((master) => master.id === node.id));
-      const command = hasFunctions(payloadVersion)
-        ? ['RESTORE', key, 1, payload, 'ABSTTL']
-        : ['MODULE', 'LIST'];
-      const [reply = null] = await this.#pool.at(node).pipeline([command], { repeatable: true });
-      const lacks =
-        reply instanceof ReplyError
-          ? isUnreadablePayload(reply.message)
-          : Array.isArray(reply) && reply.length === 0;
-      if (!lacks) continue;
+      const slots = this.#masters.find((master) => master.id === node.id)?.slots ?? [];
+      if ((await askReadsValue(this.#pool.at(node), { slots, payloadVersion }, object)) !== false) continue;
       return {
         reason: `${name} does not have the type ${type}, which comes with a module`,
-        hint: 'Load the module into every master, or restore into a cluster that has it.',
+        hint: 'Load the module into every master, in the same or a newer version, or restore into a cluster that has it.',
       };
     }
     return undefined;
-  }
-}
-
-/** An unused key in a slot of this master. */
-function keyIn(master: Master | undefined): string {
-  for (let number = 0; ; number++) {
-    const key = `trib:module-check:${number}`;
-    const slot = keySlot(key);
-    if (master === undefined || master.slots.some(({ first, last }) => first <= slot && slot <= last))
-      return key;
   }
 }

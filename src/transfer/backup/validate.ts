@@ -79,7 +79,15 @@ export async function validateFile(
     );
   const seconds = Number(scanner.aux.get('ctime'));
   return {
-    found: { file, bytes, sha256, modifiedMs, ...contents, ...(slots && { slots }) },
+    found: {
+      file,
+      bytes,
+      sha256,
+      modifiedMs,
+      ...contents,
+      moduleData: scanner.moduleData,
+      ...(slots && { slots }),
+    },
     origin: {
       savedAtMs: seconds > 0 ? seconds * 1000 : undefined,
       replicationId: scanner.aux.get('repl-id'),

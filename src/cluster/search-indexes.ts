@@ -1,0 +1,91 @@
+/** Finds masters that lack a search index of other servers, and says how to create it. Pure. */
+import { commandLine } from '../core/advice.ts';
+import { groupBy } from '../core/collections.ts';
+import { hiddenByInfo } from '../protocol/modules/index-definition.ts';
+import { moduleNamed } from '../protocol/modules/known.ts';
+import { type Modules, searchModuleIn } from '../protocol/modules/loaded.ts';
+import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { describeRemedies, type Remedy } from './remedy.ts';
+
+/** A server with its modules. */
+export interface ModuleHost {
+  readonly id: string;
+  readonly address: Address;
+  readonly modules: Modules;
+  /** Names of its search indexes; undefined if it refuses FT._LIST. */
+  readonly indexes: readonly string[] | undefined;
+}
+
+/** Indexes that the same masters lack. */
+export interface IndexGap {
+  readonly indexes: readonly string[];
+  readonly masters: readonly ModuleHost[];
+  /** Arguments of FT.CREATE by index, as far as FT.INFO shows them. */
+  readonly definitions?: ReadonlyMap<string, readonly string[] | undefined>;
+}
+
+/** Further indexes of a gap are named without a command. */
+export const maxAdvised = 5;
+
+export function indexesOn(hosts: readonly ModuleHost[]): string[] {
+  return hosts.flatMap(({ indexes }) => indexes ?? []);
+}
+
+export function findIndexGaps(wanted: readonly string[], masters: readonly ModuleHost[]): IndexGap[] {
+  const lacking = (index: string): ModuleHost[] =>
+    masters.filter(({ indexes }) => indexes?.includes(index) === false);
+  const groups = groupBy([...new Set(wanted)].sort(), (index) => namesOfHosts(lacking(index)));
+  groups.delete('');
+  return [...groups.values()].map((indexes) => ({ indexes, masters: lacking(indexes[0] ?? '') }));
+}
+
+export function namesOfHosts(hosts: readonly ModuleHost[]): string {
+  return hosts
+    .map(({ address }) => formatAddress(address))
+    .sort()
+    .join(', ');
+}
+
+/** "search index a", "search indexes a, b" */
+export function namesOfIndexes(indexes: readonly string[]): string {
+  return `search ${indexes.length > 1 ? 'indexes' : 'index'} ${indexes.join(', ')}`;
+}
+
+export function describeGap({ indexes, masters }: IndexGap): string {
+  const verb = masters.length > 1 ? 'lack' : 'lacks';
+  return `${namesOfHosts(masters)} ${verb} the ${namesOfIndexes(indexes)}: searches will fail, or miss the documents there.`;
+}
+
+/** One sentence, or none if all indexes are known. */
+export function describeUnlisted(hosts: readonly ModuleHost[]): string[] {
+  const names = namesOfHosts([...new Set(hosts)].filter(({ indexes }) => indexes === undefined));
+  return names === '' ? [] : [`The search indexes of ${names} are unknown, because FT._LIST was refused.`];
+}
+
+export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Remedy[] {
+  const [first] = masters;
+  if (first === undefined) return [];
+  const bare = masters.filter(({ modules }) => searchModuleIn(modules) === undefined);
+  const module = searchModuleIn(masters.flatMap(({ modules }) => modules));
+  const create = (module && moduleNamed(module.name, module.version)?.createsMissingIndex) ?? 'FT.CREATE';
+  const advised = indexes.slice(0, maxAdvised);
+  const remedies = advised.map((index): Remedy => {
+    const definition = definitions?.get(index);
+    return {
+      action: 'inspect',
+      text: definition ? `Create ${index}` : `Create ${index} with the arguments of its FT.CREATE`,
+      command: commandLine`trib call --masters ${formatAddress(first.address)} ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
+    };
+  });
+  if (bare.length > 0)
+    remedies.unshift({ action: 'inspect', text: `Load the search module on ${namesOfHosts(bare)}` });
+  if (indexes.length > maxAdvised) remedies.push({ action: 'inspect', text: 'Do the same for the others' });
+  const text = advised.some((index) => definitions?.get(index))
+    ? `Add any ${hiddenByInfo} yourself, because FT.INFO does not show them`
+    : 'Then add any aliases and synonyms';
+  return [...remedies, { action: 'inspect', text }];
+}
+
+export function warningOfGap(gap: IndexGap): string {
+  return `${describeGap(gap)} ${describeRemedies(remediesOfGap(gap))}`;
+}

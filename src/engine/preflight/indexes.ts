@@ -1,0 +1,44 @@
+/** Checks that masters have the search indexes for the keys that they receive. Pure. */
+import { describeRemedies } from '../../cluster/remedy.ts';
+import {
+  describeGap,
+  describeUnlisted,
+  type IndexGap,
+  namesOfIndexes,
+  remediesOfGap,
+} from '../../cluster/search-indexes.ts';
+import { nodeById } from '../../cluster/topology.ts';
+import type { Facts, Objection, Rule } from './facts.ts';
+
+export const indexesRule: Rule = {
+  name: 'indexes',
+  holds: 'The targets have the search indexes of the sources.',
+  judge(facts) {
+    const { sources = [], targets = [], gaps = [], lostIndexes = [] } = facts.modules ?? {};
+    if (sources.every(({ indexes }) => indexes?.length === 0)) return undefined;
+    return [
+      ...describeUnlisted([...sources, ...targets]).map(
+        (message): Objection => ({ outcome: 'unknown', message }),
+      ),
+      ...gaps.map((gap) => objectionTo(gap, facts)),
+      ...(lostIndexes.length === 0 ? [] : [lossOf(lostIndexes, facts)]),
+    ];
+  },
+};
+
+function objectionTo(gap: IndexGap, { topology }: Facts): Objection {
+  const haveSlots = gap.masters.every(({ id }) => (nodeById(topology, id)?.slotCount ?? 0) > 0);
+  const when = haveSlots ? '' : 'RediSearch creates an index on a master only once that has a slot. ';
+  return {
+    outcome: 'warning',
+    message: describeGap(gap),
+    remedy: when + describeRemedies(remediesOfGap(gap)),
+  };
+}
+
+function lossOf(indexes: readonly string[], { options }: Facts): Objection {
+  const message = `After this plan, no master is known to have the ${namesOfIndexes(indexes)}.`;
+  if (options.allowDataLoss === true) return { outcome: 'warning', message };
+  const remedy = 'Create each index on the other masters first. To give it up, add --allow-data-loss.';
+  return { outcome: 'refused', message, remedy };
+}
