@@ -63,8 +63,6 @@ export function describeUnlisted(hosts: readonly ModuleHost[]): string[] {
 }
 
 export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Remedy[] {
-  const [first] = masters;
-  if (first === undefined) return [];
   const bare = masters.filter(({ modules }) => searchModuleIn(modules) === undefined);
   const module = searchModuleIn(masters.flatMap(({ modules }) => modules));
   const create = (module && moduleNamed(module.name, module.version)?.createsMissingIndex) ?? 'FT.CREATE';
@@ -74,7 +72,7 @@ export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Reme
     return {
       action: 'inspect',
       text: definition ? `Create ${index}` : `Create ${index} with the arguments of its FT.CREATE`,
-      command: commandLine`trib call --masters ${formatAddress(first.address)} ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
+      command: commandLine`trib call HOST:PORT --masters ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
     };
   });
   if (bare.length > 0)

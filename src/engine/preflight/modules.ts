@@ -54,12 +54,15 @@ function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {
   return master.modules.flatMap((module): Objection[] => {
     const [held, other] = [heldInSnapshots(module, master), counterpartOf(module, replica.modules)];
     if (held === undefined || (other !== undefined && releaseOf(other) >= releaseOf(module))) return [];
-    const lacks = other === undefined ? 'lacks' : 'has an older version of';
-    const message = `${to} ${lacks} the module ${module.name} (version ${module.version}) of ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
+    const lacks =
+      other === undefined
+        ? `lacks the module ${module.name} of`
+        : `has an older version of the module ${module.name} (${other.version}, not ${module.version}) than`;
+    const message = `${to} ${lacks} ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
     // A mere doubt must not keep a cluster from being repaired.
     const isTolerated = !isKnown(module) && (other !== undefined || plan.operation === 'fix');
     const unload = isKnown(module) ? '' : ` If it is not needed, run MODULE UNLOAD on ${from}.`;
-    const remedy = `Load that module on ${to}.${unload} To change modules, copy the keys to a new cluster with trib sync.`;
+    const remedy = `Load the module of ${from} on ${to}.${unload} To change modules, copy the keys to a new cluster with trib sync.`;
     return [{ outcome: isTolerated ? 'warning' : 'refused', message, remedy }];
   });
 }

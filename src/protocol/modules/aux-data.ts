@@ -33,7 +33,11 @@ function indexNames(count: ModulePart, parts: readonly ModulePart[]): string[] |
   const isName = (at: number): boolean => String(parts[at]).endsWith('\0');
   const isPositive = (at: number): boolean => typeof parts[at] === 'number' && parts[at] > 0;
   const begins = (at: number): boolean =>
-    isName(at) && isPositive(at + 1) && isPositive(at + 2) && isName(at + 3);
+    isName(at) &&
+    isPositive(at + 1) &&
+    isPositive(at + 2) &&
+    isName(at + 3) &&
+    typeof parts[at + 4] === 'number';
   const names = parts.filter((_, at) => begins(at));
   if (!begins(0) || names.length !== count) return undefined;
   return names.map((name) => Buffer.from(String(name).slice(0, -1), 'latin1').toString());

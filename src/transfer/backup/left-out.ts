@@ -1,4 +1,5 @@
 /** Names the data of modules that RDB files have outside their keys, and that a restore therefore leaves out. Only reads. */
+
 import { basename } from 'node:path';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -9,6 +10,7 @@ import {
   warningOfGap,
 } from '../../cluster/search-indexes.ts';
 import { groupBy } from '../../core/collections.ts';
+import { counted } from '../../core/counted.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import { DICTIONARY_TYPE, knownModules } from '../../protocol/modules/known.ts';
 import { askModuleHost } from '../../survey/search-indexes.ts';
@@ -26,7 +28,8 @@ export async function askLeftOut(
   );
   const warnings = [...unnamed].map(([type, places]) => {
     const [what, read, write] = wordsFor(type);
-    const names = [...new Set(places.map(({ file }) => basename(file)))].join(', ');
+    const [first, ...others] = new Set(places.map(({ file }) => basename(file)));
+    const names = others.length === 0 ? first : `${first} and ${counted(others.length, 'more file')}`;
     return `trib neither restores nor compares the ${what} in ${names}. Start a server with the module on a copy of such a file, read the data with ${read}, and recreate it in the cluster${write}.`;
   });
   const wanted = [...new Set(all.flatMap(({ indexes }) => indexes ?? []))];
