@@ -19,6 +19,7 @@ import { Claim } from './claim.ts';
 import { completePlan } from './complete-plan.ts';
 import { execute } from './executor.ts';
 import { untilReplicasSync } from './new-replicas.ts';
+import { askIndexesLeft } from './preflight/ask-modules.ts';
 import { atomicOf } from './preflight/choose-engine.ts';
 import { unsettledRules } from './preflight/compactions.ts';
 import { Inspector } from './preflight/inspector.ts';
@@ -104,6 +105,7 @@ export async function* runPlan(
     if (failure !== undefined) throw failure;
     if (tally.isComplete)
       for (const message of await askWeakenings(present, context.pool)) yield warning(message);
+    for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
     guards.close();

@@ -78,7 +78,7 @@ function isUnavailable(reply: Reply): boolean {
   return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }
 
-/** Runs a command that takes only a key. Throws a TribError. */
+/** `asking`: ASKING precedes each command. Throws a TribError. */
 export async function askAbout(
   client: NodeClient,
   questions: readonly Command[],

@@ -8,6 +8,8 @@ import { bestCopyRule } from './best-copy.ts';
 import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
+import { indexesRule } from './indexes.ts';
+import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
@@ -18,12 +20,15 @@ import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 const rules: readonly Rule[] = [
   rightsRule,
   readableRule,
+  replicaModulesRule,
+  unknownModulesRule,
   bestCopyRule,
   compactionsRule,
   roomRule,
   writesRule,
   largeKeysRule,
   functionsRule,
+  indexesRule,
   usersRule,
   replicasRule,
   masterauthRule,

@@ -15,8 +15,8 @@ export type AskSeries = (command: string, names: readonly KeyName[]) => Promise<
 /** For the database of `client`. `asking`: the node imports the slots of the keys. */
 export function onNode(client: NodeClient, asking = false): AskSeries {
   return async (command, names) => {
-    const keys = names.map(({ key }) => Buffer.from(key, 'latin1'));
-    const replies = await askAbout(client, command, keys, asking);
+    const commands = names.map(({ key }) => [command, Buffer.from(key, 'latin1')]);
+    const replies = await askAbout(client, commands, asking);
     return replies.map((reply) => unlessRefused(client.address, command, reply));
   };
 }
