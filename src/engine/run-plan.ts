@@ -103,8 +103,7 @@ export async function* runPlan(
       yield* accountForKeys(present, { tally, guards, staying }, context.pool),
     );
     if (failure !== undefined) throw failure;
-    if (tally.isComplete)
-      for (const message of await askWeakenings(present, context.pool)) yield warning(message);
+    if (tally.isComplete) yield* (await askWeakenings(present, context.pool)).map(warning);
     for (const message of await askIndexesLeft(present, context.pool)) yield warning(message);
     return tally.finished(tally.isComplete ? 'done' : 'interrupted');
   } finally {
