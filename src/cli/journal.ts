@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
-import type { Topology } from '../cluster/topology.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
@@ -18,6 +18,9 @@ import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
+import type { KeepRules } from '../plan/steps/keep-rules.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import { sameAddress } from '../protocol/text/addresses.ts';
 import { folderOfTrib } from './home-folders.ts';
 import { unmovedSlots } from './left-of-plan.ts';
 import { removeParts, writeWhole } from './plan-store.ts';
@@ -63,7 +66,7 @@ export class Journal {
     } catch (error) {
       return { reason: reasonOf(error) };
     }
-    this.#removeReplaced(file, plan);
+    await this.#removeReplaced(file, plan);
     return { file };
   }
 
@@ -112,15 +115,27 @@ export class Journal {
     );
   }
 
+  /** Unfinished plans that list compaction rules of this cluster. */
+  withRules(topology: Topology): Unfinished[] {
+    const ofCluster = ({ masters }: KeepRules): boolean => masters.some(({ id }) => nodeById(topology, id));
+    return this.unfinished().filter(({ plan }) => stepsOf(plan.steps, 'keep-rules').some(ofCluster));
+  }
+
   /** Removes older plans that move some of the same slots, or restart the same nodes: the new plan supersedes them. */
-  #removeReplaced(file: string, plan: Plan): void {
+  async #removeReplaced(file: string, plan: Plan): Promise<void> {
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {
-      // Keep it: it restores settings that it changed on replicas, or may have the only record of compaction rules.
-      if (other.plan.steps.some(({ kind }) => kind === 'replica-failover' || kind === 'keep-rules')) continue;
+      // Keep it: it restores settings that it changed on replicas.
+      if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
       const bothRestart = plan.operation === 'restart' && other.plan.operation === 'restart';
-      if (bothRestart || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot)))
-        this.remove(other.file);
+      const isReplaced = bothRestart || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
+      const steps = stepsOf(other.plan.steps, 'keep-rules');
+      if (isReplaced && steps.length === 0) this.remove(other.file);
+      // It may have the only record of these rules, which must stay usable when its other steps no longer fit.
+      else if (steps.length > 0 && (isReplaced || importAlike(plan, other.plan)))
+        await writeWhole(other.file, serialisePlan({ ...other.plan, operation: 'fix', steps })).catch(
+          expectSystemError,
+        );
     }
   }
 
@@ -136,6 +151,11 @@ export class Journal {
       return [];
     }
   }
+}
+
+function importAlike(...plans: readonly [Plan, Plan]): boolean {
+  const [first, second] = plans.map(({ steps }) => stepsOf(steps, 'import-keys')[0]);
+  return first !== undefined && second !== undefined && sameAddress(first.source, second.source);
 }
 
 /** True while the process that wrote the plan runs. */

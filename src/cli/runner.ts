@@ -3,10 +3,12 @@
  * sets the exit code. If the operation ends early, the output says what is left and how to continue.
  */
 
+import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
+import { advice } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
@@ -119,7 +121,7 @@ export class Runner {
         if (event.type === 'planned') this.#nameProfile();
         record.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
-        for (const shown of this.#toShow(event)) view.show(shown);
+        for (const shown of [...this.#unfinishedRules(event), ...this.#toShow(event)]) view.show(shown);
       }
     } catch (error) {
       throw withFields(record.explain(error), view.reports);
@@ -156,6 +158,15 @@ export class Runner {
     if (event.type !== 'giving-way' || event.nodes.length === 0 || this.#hasGivenWay) return [event];
     this.#hasGivenWay = true;
     return [note(givingWay(event)), event];
+  }
+
+  /** No server shows that rules were lost with an earlier run, so a success would hide it. */
+  #unfinishedRules({ type }: TribEvent): TribEvent[] {
+    const topology = this.#record.topology ?? this.checked;
+    if (type !== 'finished' || topology === undefined) return [];
+    if (this.#journal.withRules(topology).every(({ file }) => file === this.#record.planFile)) return [];
+    const message = `Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
+    return [warning(message)];
   }
 
   /** Once, above the first plan. */

@@ -64,6 +64,14 @@ export function describeUnlisted(hosts: readonly ModuleHost[]): string[] {
 
 export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Remedy[] {
   const bare = masters.filter(({ modules }) => searchModuleIn(modules) === undefined);
+  // The command that creates an index depends on the module.
+  if (bare.length > 0)
+    return [
+      {
+        action: 'inspect',
+        text: `Load the search module on ${namesOfHosts(bare)}, and create each index there`,
+      },
+    ];
   const module = searchModuleIn(masters.flatMap(({ modules }) => modules));
   const create = (module && moduleNamed(module.name, module.version)?.createsMissingIndex) ?? 'FT.CREATE';
   const advised = indexes.slice(0, maxAdvised);
@@ -75,8 +83,6 @@ export function remediesOfGap({ indexes, masters, definitions }: IndexGap): Reme
       command: commandLine`trib call HOST:PORT --masters ${create} ${index} ${definition ?? 'ARGUMENTS'}`,
     };
   });
-  if (bare.length > 0)
-    remedies.unshift({ action: 'inspect', text: `Load the search module on ${namesOfHosts(bare)}` });
   if (indexes.length > maxAdvised) remedies.push({ action: 'inspect', text: 'Do the same for the others' });
   const text = advised.some((index) => definitions?.get(index))
     ? `Add any ${hiddenByInfo} yourself, because FT.INFO does not show them`

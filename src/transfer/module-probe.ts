@@ -23,7 +23,7 @@ export async function askReadsValue(
 ): Promise<boolean | undefined> {
   const command =
     slots.length > 0 && hasFunctions(payloadVersion)
-      ? ['RESTORE', keyIn(slots), 1, payloadOf(object), 'ABSTTL']
+      ? ['RESTORE', probeKeyIn(slots), 1, payloadOf(object), 'ABSTTL']
       : ['MODULE', 'LIST'];
   const [reply] = await client.pipeline([command], { repeatable: true });
   if (reply instanceof ReplyError) return isUnreadablePayload(reply.message) ? false : undefined;
@@ -32,7 +32,7 @@ export async function askReadsValue(
 }
 
 /** An unused key in one of these slots. */
-function keyIn(slots: readonly SlotRange[]): string {
+export function probeKeyIn(slots: readonly SlotRange[]): string {
   for (let number = 0; ; number++) {
     const key = `trib:module-check:${number}`;
     const slot = keySlot(key);

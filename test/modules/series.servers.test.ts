@@ -37,7 +37,6 @@ describe('time series', needs('redis-8.8'), () => {
   afterAll(() => scene[Symbol.asyncDispose]());
   beforeEach(async () => {
     [time, tests] = [100, tests + 1];
-    await scene.stopFollowing();
     await Promise.all([scene.from, ...scene.target.nodes].map((each) => each.call('FLUSHALL')));
   });
 
@@ -96,7 +95,10 @@ describe('time series', needs('redis-8.8'), () => {
     const env = { NODE_OPTIONS: `--import=${crashAfter}`, CRASH_FROM: 'local source', CRASH_AFTER: '1' };
     expect(await run(await move('--engine=migrate'), env)).toMatchObject({ code: null });
     await add(scene.from, scene.to);
-    expect(await run(['fix', seed])).toMatchObject({ code: 0 });
+    expect(await run(['fix', seed])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('trib resume'),
+    });
     expect((await scene.verify()).differences).toContainEqual({ name: raw, kind: 'rules' });
     expect(await run(['resume', seed])).toMatchObject({ code: 0 });
     await expectToCompactAlike();
@@ -171,6 +173,16 @@ describe('time series', needs('redis-8.8'), () => {
     await scene.from.call('DEL', raw);
     await scene.sync({ stateDir: stateDir() });
     expect(await scene.verify()).toMatchObject({ differences: [], keys: rules.length });
+  });
+
+  it('do not make a sync take its copies of other keys for writes of a client', async () => {
+    await create(scene.from);
+    await scene.follow({ stateDir: stateDir() });
+    await scene.fill(20);
+    await scene.caughtUp();
+    expect(await scene.verify()).toMatchObject({ differences: [] });
+    await scene.to.call('SET', 'key:1', 'own');
+    await expect(scene.caughtUp()).rejects.toThrow('- key:1');
   });
 
   it('are not overwritten by a sync after a client has added a sample on the target', async () => {

@@ -4,10 +4,13 @@ import {
   describeGap,
   describeUnlisted,
   type IndexGap,
+  type ModuleHost,
   namesOfIndexes,
   remediesOfGap,
 } from '../../cluster/search-indexes.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { moduleNamed } from '../../protocol/modules/known.ts';
+import type { LoadedModule } from '../../protocol/modules/loaded.ts';
 import type { Facts, Objection, Rule } from './facts.ts';
 
 export const indexesRule: Rule = {
@@ -20,10 +23,23 @@ export const indexesRule: Rule = {
       ...describeUnlisted([...sources, ...targets]).map(
         (message): Objection => ({ outcome: 'unknown', message }),
       ),
+      ...(facts.dialect !== undefined && sources.some(missesAtomicMoves) ? [countedTwice] : []),
       ...gaps.map((gap) => objectionTo(gap, facts)),
       ...(lostIndexes.length === 0 ? [] : [lossOf(lostIndexes, facts)]),
     ];
   },
+};
+
+export function missesAtomicMoves({ modules, indexes }: ModuleHost): boolean {
+  const isOlder = ({ name, version }: LoadedModule) =>
+    version < (moduleNamed(name, version)?.followsAtomicSince ?? 0);
+  return indexes?.length !== 0 && modules.some(isOlder);
+}
+
+const countedTwice: Objection = {
+  outcome: 'warning',
+  message: 'This version of RediSearch will find documents twice after an atomic migration.',
+  remedy: 'Use --engine migrate.',
 };
 
 function objectionTo(gap: IndexGap, { topology }: Facts): Objection {

@@ -29,6 +29,7 @@ import {
   serversOf,
 } from './facts.ts';
 import { RuleFinder } from './find-rules.ts';
+import { missesAtomicMoves } from './indexes.ts';
 import { effortFor, measure } from './measure.ts';
 import { findMismatches } from './mismatches.ts';
 import { askOutlook } from './resilience.ts';
@@ -98,7 +99,7 @@ export class Inspector {
       const isRisky =
         plan.options.engine === 'auto' &&
         dialect !== undefined &&
-        flows.some((flow) => mayDropImport(flow) || hasRules(flow));
+        (flows.some(mayDropImport) || flows.some(hasRules) || facts.modules.sources.some(missesAtomicMoves));
       if (ofAtomic.length === 0 && !isRisky) return facts;
       const migrating = flows.map(
         (flow): Flow => (flow.way === 'atomic' ? { ...flow, way: 'migrate' } : flow),

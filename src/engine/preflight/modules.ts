@@ -61,8 +61,7 @@ function judgeNew({ master, replica }: Follower, { plan }: Facts): Objection[] {
     const message = `${to} ${lacks} ${from}, whose snapshots ${held}. A replica exits if it cannot load that.`;
     // A mere doubt must not keep a cluster from being repaired.
     const isTolerated = !isKnown(module) && (other !== undefined || plan.operation === 'fix');
-    const unload = isKnown(module) ? '' : ` If it is not needed, run MODULE UNLOAD on ${from}.`;
-    const remedy = `Load the module of ${from} on ${to}.${unload} To change modules, copy the keys to a new cluster with trib sync.`;
+    const remedy = `Load the module of ${from} on ${to}. To change modules, copy the keys to a new cluster with trib sync.`;
     return [{ outcome: isTolerated ? 'warning' : 'refused', message, remedy }];
   });
 }

@@ -24,7 +24,7 @@ export class Import extends TribCommand {
   static override group = { name: 'data', position: 1 } as const;
   static override summary = 'Import keys from a server outside the cluster.';
   static override description =
-    'Moves keys of all types from the source to the cluster and deletes them on the source; with --copy they stay there. The source must be able to connect to the masters, and cannot be a read-only replica.\n\nExisting keys are not overwritten: identical keys count as imported, conflicting ones are reported, and the exit code is 5. Run the command again to finish an interrupted import.\n\nKeys stay in their database, unless --from-db or the URL of the source chooses one, which becomes database 0. Databases that the cluster does not have are skipped with a warning: Redis clusters have only database 0, Valkey 9 clusters as many as cluster-databases says.';
+    'Moves keys of all types from the source to the cluster and deletes them on the source; with --copy they stay there. The source must be able to connect to the masters, and cannot be a read-only replica.\n\nExisting keys are not overwritten: identical keys count as imported, conflicting ones are reported, and the exit code is 5. To finish an interrupted import, run trib resume.\n\nKeys stay in their database, unless --from-db or the URL of the source chooses one, which becomes database 0. Databases that the cluster does not have are skipped with a warning: Redis clusters have only database 0, Valkey 9 clusters as many as cluster-databases says.';
   static override usage = 'import HOST:PORT --from HOST:PORT';
   static override examples = [
     '<%= config.bin %> import 127.0.0.1:7000 --from 127.0.0.1:6379',

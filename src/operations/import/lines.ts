@@ -19,6 +19,11 @@ export const output: Output = {
       ],
     },
   },
+  stop: {
+    from: 'step-started',
+    stopping: 'Finishing the keys in progress.\nPress Ctrl-C again to exit at once.',
+    stopped: 'Stopped. Each key is on the source or in the cluster.',
+  },
   terminal: {
     preview: () => ({ heading: 'Import keys into the cluster', steps: 'if-several' }),
     ending: (_event, _steps, settled) => settled && `Imported ${settledText(settled)} in`,

@@ -25,6 +25,8 @@ export interface KnownModule {
     /** Earlier versions write auxiliary data even if they have none. */
     readonly omitsEmptySince?: number;
   };
+  /** Earlier versions keep moved documents in the indexes of the source of an atomic migration. */
+  readonly followsAtomicSince?: number;
   /** A form of FT.CREATE that succeeds although some masters have the index. */
   readonly createsMissingIndex?: string;
   /** What DUMP leaves out, and with it MIGRATE and the atomic migration of Redis. Snapshots keep it. */
@@ -50,6 +52,7 @@ export const knownModules: readonly KnownModule[] = [
     names: ['search', 'searchlight'],
     types: {},
     outsideKeys: { what: 'search indexes', types: [INDEX_TYPE, DICTIONARY_TYPE], omitsEmptySince: 80000 },
+    followsAtomicSince: 80400,
     createsMissingIndex: 'FT._CREATEIFNX',
   },
   {

@@ -75,6 +75,7 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
       for (;;) {
         const batch = await queue.take(() => migrator.batchKeys);
         if (batch === undefined) return;
+        if (context.signal.aborted) return queue.abandon();
         await migrator.send(client.in(batch.database), batch);
         progress();
       }

@@ -3,6 +3,7 @@
  *
  * - TS.ADD also writes the destinations of the rules. Only snapshots have the rules, DUMP does not.
  * - A rule is dropped once its other series is gone or has been replaced.
+ * - It opens every restored key for writing, which client tracking reports as a change.
  * - A new rule learns its bucket from the next new sample. A duplicate sample computes the open bucket again.
  */
 #include "module-api.h"
@@ -12,8 +13,9 @@
 #define ReplyWithDouble API(int, ReplyWithDouble, Context *, double)
 #define ReplySetArrayLength API(void, ReplySetArrayLength, Context *, long)
 #define SubscribeToServerEvent API(int, SubscribeToServerEvent, Context *, Event, void *)
+#define SubscribeToKeyspaceEvents API(int, SubscribeToKeyspaceEvents, Context *, int, void *)
 
-enum { PERSISTENCE = 1, LAST_START = 2 };
+enum { GENERIC_EVENTS = 4, PERSISTENCE = 1, LAST_START = 2 };
 typedef struct { uint64_t id, version; } Event;
 
 enum { NAME = 64, SAMPLES = 256, RULES = 4, SUM = 3, ENCODING = 9 };
@@ -30,6 +32,12 @@ static Type *type;
 static int is_snapshot;
 
 static void on_persistence(Context *context, Event event, uint64_t stage, void *data) { is_snapshot = stage <= LAST_START; }
+
+static int on_key(Context *context, int kind, const char *event, String *name) {
+  AutoMemory(context);
+  if (strcmp(event, "restore") == 0) OpenKey(context, name, WRITE);
+  return OK;
+}
 
 static int64_t last_of(Series *series) { return series->count ? series->samples[series->count - 1].time : 0; }
 static void save_text(IO *io, const char *text) { SaveStringBuffer(io, text, strlen(text)); }
@@ -215,6 +223,7 @@ int RedisModule_OnLoad(Context *context, String **argv, int argc) {
   const char *names[] = {"ts.info", "ts.get", "ts.range", "ts.create", "ts.add", "ts.del", "ts.createrule", "ts.deleterule"};
   connect_api(context);
   name_module(context, "timeseries", 1);
+  SubscribeToKeyspaceEvents(context, GENERIC_EVENTS, on_key);
   SubscribeToServerEvent(context, (Event){PERSISTENCE, 1}, on_persistence);
   TypeMethods methods = {.version = METHODS_VERSION, .load = load, .save = save, .free = Free};
   type = CreateDataType(context, "TSDB-TYPE", ENCODING, &methods);

@@ -5,6 +5,7 @@
 
 import { ConnectionLost, ifFailed } from '../../../client/command.ts';
 import type { StepContext } from '../../../context/context.ts';
+import { warning } from '../../../context/events.ts';
 import { Interrupted } from '../../../core/errors.ts';
 import { outcomeIgnored } from '../../../core/expected-errors.ts';
 import { isStream } from '../../../protocol/rdb/fingerprint.ts';
@@ -19,6 +20,7 @@ import type { Ends } from '../ends.ts';
 import type { Obstacles } from '../obstacles.ts';
 import type { Target } from '../target.ts';
 import { Comparison, compareKeys } from './comparison.ts';
+import { echoesRestore } from './echo.ts';
 import { type Edit, EditedKeys } from './edited-keys.ts';
 import { type Excuses, Judge, latestTime } from './judge.ts';
 import type { Ledger } from './ledger.ts';
@@ -32,6 +34,8 @@ const restPerComparison = 20;
 const minRestMs = 2000;
 const keysAtOnce = 10_000;
 const raceHint = 'Stop the clients that write to the target before you sync again.';
+const echoWarning =
+  'A module of the target reports each copied key as changed, so trib reads each again. That is slower, and misses a write of another client at the moment of a copy.';
 
 interface Parts {
   readonly ends: Ends;
@@ -59,6 +63,8 @@ export class OwnCopies {
   #restsUntilMs = 0;
   /** Other databases are written over other connections, so the watch reports the sync's own writes too. */
   #usesDatabases = false;
+  /** The IDs of the masters whose modules have that effect. */
+  readonly #echoing = new Set<string>();
 
   /** The target must have only copies now, apart from what `watch` has. */
   constructor({ ends, watch, ledger, target, obstacles }: Parts, context: StepContext) {
@@ -234,12 +240,20 @@ export class OwnCopies {
   async #racedAmong(reported: ReadonlySet<string>): Promise<KeyName[]> {
     const { target } = this.#ends;
     if (target.databases.some((db) => db !== 0)) return [];
-    const names = Array.from(reported, (key) => ({ db: 0, key }));
+    const ownerOf = ({ key }: KeyName): string => target.router.of(keySlot(key))?.id ?? '';
+    const isTelling = (name: KeyName): boolean => !this.#echoing.has(ownerOf(name));
+    const names = Array.from(reported, (key) => ({ db: 0, key })).filter(isTelling);
     const writes = this.ledger.historyOf(names, 'round');
     const written = names.filter((_, index) => writes[index]?.length !== 0);
     const histories = this.ledger.historyOf(written, 'state');
     const raced = written.filter((_, index) => !changesByItself(histories[index] ?? [], latestTime(target)));
-    return raced.length === 0 || (await hasEvicted(target)) ? [] : raced;
+    if (raced.length === 0 || (await hasEvicted(target))) return [];
+    for (const shard of target.shards.filter(({ id }) => raced.some((name) => ownerOf(name) === id))) {
+      if (!(await echoesRestore(target.pool, shard))) continue;
+      if (this.#echoing.size === 0) this.#context.emit(warning(echoWarning));
+      this.#echoing.add(shard.id);
+    }
+    return raced.filter(isTelling);
   }
 
   async #compareGaps(): Promise<void> {
