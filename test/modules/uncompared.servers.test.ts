@@ -9,6 +9,7 @@ it('says that values whose DUMP depends on the server were not compared', needs(
   const module = [compileModule('tally'), 'pid', 'yes'];
   const target = { masters: 1, config: { 'enable-module-command': 'yes' } };
   await using scene = await fromServer(['redis-8.8', 'redis-8.8'], ['--loadmodule', ...module], target);
+  expect((await trib(['sync', ...scene.words, '--dry-run'])).stdout).toContain('lacks the module tally');
   await scene.to.call('MODULE', 'LOAD', ...module);
   await scene.fill(2);
   await scene.sync();

@@ -9,6 +9,7 @@ import {
   remediesOfGap,
 } from '../../cluster/search-indexes.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { moduleNamed } from '../../protocol/modules/known.ts';
 import type { LoadedModule } from '../../protocol/modules/loaded.ts';
 import type { Facts, Objection, Rule } from './facts.ts';
@@ -24,6 +25,9 @@ export const indexesRule: Rule = {
         (message): Objection => ({ outcome: 'unknown', message }),
       ),
       ...(facts.dialect !== undefined && sources.some(missesAtomicMoves) ? [countedTwice] : []),
+      ...(stepsOf(facts.plan.steps, 'move-slots').length > 0 && sources.some(repeatsRanges)
+        ? [repeatedRanges]
+        : []),
       ...gaps.map((gap) => objectionTo(gap, facts)),
       ...(lostIndexes.length === 0 ? [] : [lossOf(lostIndexes, facts)]),
     ];
@@ -40,6 +44,17 @@ const countedTwice: Objection = {
   outcome: 'warning',
   message: 'This version of RediSearch will find documents twice after an atomic migration.',
   remedy: 'Use --engine migrate.',
+};
+
+function repeatsRanges({ modules }: ModuleHost): boolean {
+  return modules.some(({ name, version }) => moduleNamed(name, version)?.repeatsRangesIn?.includes(version));
+}
+
+const repeatedRanges: Objection = {
+  outcome: 'warning',
+  message:
+    'This version of RediSearch finds documents twice on a master that has more than one range of slots.',
+  remedy: 'Give each master one range, with reshard --range.',
 };
 
 function objectionTo(gap: IndexGap, { topology }: Facts): Objection {

@@ -2,6 +2,7 @@
 import { nodeById } from '../../cluster/topology.ts';
 import { listOf } from '../../core/counted.ts';
 import { escapeBytes } from '../../core/escape.ts';
+import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
 import {
   type Facts,
@@ -19,14 +20,33 @@ type Pair = Flow & { readonly source: Server };
 export const readableRule: Rule = {
   name: 'readable',
   holds: 'The nodes can read the data that they receive.',
-  judge: (facts) =>
-    forEach(
-      facts.flows.filter(
-        (flow): flow is Pair => flow.source !== undefined && flow.way !== 'promote' && flow.way !== 'sync',
-      ),
-      (flow) => (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
-    ),
+  judge(facts) {
+    const pairs = facts.flows.filter(
+      (flow): flow is Pair => flow.source !== undefined && flow.way !== 'promote',
+    );
+    if (pairs.some(({ way }) => way === 'sync')) return judgeSync(pairs);
+    return forEach(pairs, (flow) =>
+      (flow.mismatches ?? []).map((mismatch) => objectionTo(mismatch, flow, facts)),
+    );
+  },
 };
+
+/** A sync names each key that its target cannot read, so a scan before every run would only delay it. */
+function judgeSync(pairs: readonly Pair[]): Objection[] | undefined {
+  const lacking = pairs.flatMap(({ source, target }) =>
+    lackingModules(addedModules(source.loadedModules), target.loadedModules),
+  );
+  if (lacking.length === 0) return undefined;
+  const modules = listOf('module', [...new Set(namesOfModules(lacking))].sort());
+  const message = `A master of the target lacks the ${modules} of the source. The sync will name any keys that it cannot read, and will not finish without them.`;
+  return [
+    {
+      outcome: 'warning',
+      message,
+      remedy: 'Load the modules that your keys need on each node of the target.',
+    },
+  ];
+}
 
 function objectionTo(mismatch: Mismatch, flow: Pair, facts: Facts): Objection {
   const { source, target, keys } = flow;

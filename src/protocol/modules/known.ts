@@ -27,6 +27,8 @@ export interface KnownModule {
   };
   /** Earlier versions keep moved documents in the indexes of the source of an atomic migration. */
   readonly followsAtomicSince?: number;
+  /** Versions that were seen to query a master once for each of its slot ranges. */
+  readonly repeatsRangesIn?: readonly number[];
   /** A form of FT.CREATE that succeeds although some masters have the index. */
   readonly createsMissingIndex?: string;
   /** What DUMP leaves out, and with it MIGRATE and the atomic migration of Redis. Snapshots keep it. */
@@ -53,6 +55,7 @@ export const knownModules: readonly KnownModule[] = [
     types: {},
     outsideKeys: { what: 'search indexes', types: [INDEX_TYPE, DICTIONARY_TYPE], omitsEmptySince: 80000 },
     followsAtomicSince: 80400,
+    repeatsRangesIn: [80002],
     createsMissingIndex: 'FT._CREATEIFNX',
   },
   {

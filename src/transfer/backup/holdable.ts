@@ -172,7 +172,7 @@ export class Holdable {
       const slots = this.#masters.find((master) => master.id === node.id)?.slots ?? [];
       if ((await askReadsValue(this.#pool.at(node), { slots, payloadVersion }, object)) !== false) continue;
       return {
-        reason: `${name} does not have the type ${type}, which comes with a module`,
+        reason: `${name} does not have the type ${type}, which comes with a module, or has an older version of it`,
         hint: 'Load the module into every master, in the same or a newer version, or restore into a cluster that has it.',
       };
     }
