@@ -8,6 +8,7 @@ import { clientPauseRows } from './client-pause.ts';
 import { compareWith, parts } from './compare.ts';
 import { dataRows } from './data.ts';
 import { failoverRows } from './failover.ts';
+import { keysRows } from './keys.ts';
 import { largeClusterRows } from './large-cluster.ts';
 import { printHead, printRows, type Row } from './measure.ts';
 import { nodeSpeed } from './node-speed.ts';
@@ -40,6 +41,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   slow: slowNetworkRows,
   data: dataRows,
   sync: syncRows,
+  keys: keysRows,
   node: nodeSpeed,
   rdb: rdbRows,
   replication: replicationRows,

@@ -92,6 +92,17 @@ export function aboveRow(name: string, oursMs: number, bareMs: number, goalMs: n
   };
 }
 
+export function belowRow(name: string, ours: number, goal: number, unit: string): Row {
+  return {
+    name,
+    ours: `${Math.round(ours)} ${unit}`,
+    peer: '-',
+    figure: '-',
+    goal: `< ${goal} ${unit}`,
+    met: ours < goal,
+  };
+}
+
 /** Fixed, so that the rows of a group can be printed before those of the next are known. */
 const widths = [104, 22, 22, 8, 9, 0];
 

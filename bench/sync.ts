@@ -16,7 +16,7 @@ import { until } from '../test/helpers/servers/servers.ts';
 import type { Standalone } from '../test/helpers/servers/standalone.ts';
 import type { Words } from '../test/sync/client.ts';
 import { fromServer, type Scene } from '../test/sync/scene.ts';
-import { median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
+import { belowRow, median, milliseconds, type Row, rounds, timeCommand } from './measure.ts';
 
 type Bench = Scene<Standalone>;
 
@@ -120,17 +120,6 @@ async function memoryRow(scene: Bench, keys: number): Promise<Row> {
 function peakRow(name: string, { pid }: RunningProgram): Row {
   const kilobytes = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
   return belowRow(name, (kilobytes * 1024) / million, 300, 'MB');
-}
-
-function belowRow(name: string, ours: number, goal: number, unit: string): Row {
-  return {
-    name,
-    ours: `${Math.round(ours)} ${unit}`,
-    peer: '-',
-    figure: '-',
-    goal: `< ${goal} ${unit}`,
-    met: ours < goal,
-  };
 }
 
 async function followRows(scene: Bench): Promise<Row[]> {

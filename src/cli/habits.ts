@@ -17,6 +17,8 @@ const commandSynonyms = inverted({
   down: 'stop',
   failover: 'promote switchover',
   fix: 'repair',
+  keys: 'scan bigkeys memkeys',
+  'delete-keys': 'unlink',
   locate: 'keyslot where',
   nodes: 'list ls',
   profile: 'profiles context',

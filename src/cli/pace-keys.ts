@@ -52,8 +52,9 @@ export class PaceKeys {
   /** Receives every event of the operation. Keys work from the first step that moves keys. */
   saw(event: TribEvent): void {
     const pacing = event.type === 'step-started' ? kindOf(event.step).pacing : 'none';
-    if (pacing !== 'none') this.#start(pacing === 'restore' ? `${hint}.` : `${hint}, </> the maximum pause.`);
-    if (event.type === 'keys-moved' || event.type === 'keys-written') this.#rate.add(event.keys);
+    if (pacing !== 'none') this.#start(pacing !== 'migrate' ? `${hint}.` : `${hint}, </> the maximum pause.`);
+    if (event.type === 'keys-moved' || event.type === 'keys-written' || event.type === 'keys-deleted')
+      this.#rate.add(event.keys);
     if (event.type === 'progress') this.#isByServers = event.state !== undefined;
     if (event.type === 'finished') this.stop();
   }

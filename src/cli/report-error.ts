@@ -8,7 +8,7 @@ import { escapeJsonControls } from '../core/escape.ts';
 import { messageWithAccess, plainMessage, type Sides } from './advised-access.ts';
 import type { Dialect } from './dialects/dialect.ts';
 import type { OutputMode } from './session.ts';
-import { areStreamsJoined, writeError } from './standard-streams.ts';
+import { areStreamsJoined, documentText, writeError } from './standard-streams.ts';
 import { printable } from './style.ts';
 
 export interface Failure {
@@ -61,8 +61,7 @@ export async function reportFailure(failure: Failure, mode: OutputMode, dialect?
   if (mode === 'human' && dialect !== undefined) writeRefusal(failure, dialect);
   const [message, hint] = [plainMessage(failure.message), failure.hint && plainMessage(failure.hint)];
   const data = { code: failure.code, exitCode, message, hint };
-  if (mode === 'json')
-    writeJsonText(JSON.stringify({ ok: false, error: data, ...failure.fields }, undefined, 2));
+  if (mode === 'json') writeJsonText(documentText({ ok: false, error: data, ...failure.fields }));
   else if (mode === 'events') {
     const { eventHead } = await import('./views/data.ts');
     writeJsonText(JSON.stringify({ ...eventHead(), type: 'failed', ...data }));

@@ -87,7 +87,7 @@ export class Runner {
       },
       howToContinue: () => this.#record.howToContinue(this.#record.left),
     });
-    const asks = question !== undefined && !flags.yes && !approvesAll(process.env);
+    const asks = question !== undefined && !flags.yes && (output.alwaysAsks || !approvesAll(process.env));
     this.options = {
       ...session.connection,
       ...changeOptionsOf(flags),

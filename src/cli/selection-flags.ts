@@ -1,6 +1,7 @@
 /** Flags that choose the keys of a source or a backup. */
 import { string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
+import { refuseEmptyPatterns } from '../core/key-filter.ts';
 import { normalSelection, type Selection } from '../core/selection.ts';
 import { splitAddresses } from '../protocol/text/addresses.ts';
 import { type FlagsOf, wholeNumber } from './flags.ts';
@@ -29,10 +30,7 @@ export const selectionFlags = {
 /** Throws a TribError ("usage"). */
 export function selectionOf(flags: SelectionFlags): Selection {
   const { match, exclude, 'only-db0': onlyDb0 } = flags;
-  // An unset variable in a script must not select other keys, and succeed.
-  for (const name of ['match', 'exclude'] as const)
-    if (flags[name]?.includes(''))
-      throw new TribError('usage', `--${name} needs a pattern, such as "user:*".`);
+  refuseEmptyPatterns({ match, exclude });
   const selection = { match, exclude, onlyDb0, fromDb: fromDbOf(flags) };
   // Refuses contradictions before anything connects.
   normalSelection(selection);

@@ -7,7 +7,7 @@ import { escapeJsonControls } from '../core/escape.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { Access } from './connection.ts';
 import type { Dialect } from './dialects/dialect.ts';
-import { writeError } from './standard-streams.ts';
+import { documentText, writeError } from './standard-streams.ts';
 import { type Paint, paintFor, printable, type Signs, signsFor } from './style.ts';
 
 export type OutputMode = 'human' | 'json' | 'events';
@@ -28,7 +28,7 @@ export interface Session extends Access {
   readonly dialect?: Dialect | undefined;
   /** Escapes control characters, except the colours of `paint`. */
   write(text: string): void;
-  /** For the replies of `trib call`, which scripts get from a pipe byte for byte, as from redis-cli. */
+  /** For what scripts get from a pipe byte for byte: the replies of `trib call`, and text that is escaped already. */
   writeData(text: string): void;
   writeError(text: string): void;
 }
@@ -91,7 +91,7 @@ export function writeCluster({ cluster, mode, isQuiet, writeError }: Session): v
 
 /** Writes the result for --json, or as one line for --events. */
 export function writeJson(session: Session, document: unknown): void {
-  session.write(`${JSON.stringify(document, undefined, session.mode === 'json' ? 2 : 0)}\n`);
+  session.write(`${session.mode === 'json' ? documentText(document) : JSON.stringify(document)}\n`);
 }
 
 /** Writes the line with which redis-cli begins, for scripts that read a pipe. */

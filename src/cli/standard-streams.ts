@@ -15,6 +15,8 @@ const STDERR = 2;
 
 let lostOutput: Error | undefined;
 let isOutputTheResult = true;
+let hasOutputFailed = false;
+let documentStart = '{';
 
 /** Call it once, before any output. */
 export function guardStreams(): void {
@@ -23,6 +25,7 @@ export function guardStreams(): void {
   stdout.removeAllListeners('error');
   // Pipes and terminals fail when their reader has left, as with `| head`. That needs no report.
   for (const stream of [stdin, stdout, stderr]) stream.on('error', () => {});
+  stdout.on('error', () => (hasOutputFailed = true));
   if (!(stdout instanceof Socket)) recordFileErrors(stdout);
 }
 
@@ -45,6 +48,21 @@ function recordFileErrors(stdout: Writable): void {
 /** Lost output no longer fails the command: a script must not repeat a change because its log is incomplete. */
 export function tolerateLostOutput(): void {
   isOutputTheResult = false;
+}
+
+/** Waits until standard output has taken all text so far. False if its reader has left, as with `| head`. */
+export function isOutputRead(): Promise<boolean> {
+  return new Promise((resolve) => process.stdout.write('', (error) => resolve(!error && !hasOutputFailed)));
+}
+
+/** For --json that is written in parts: the result or the error continues the document, after `text`. */
+export function continueDocument(text: string): void {
+  documentStart = text;
+}
+
+/** The text of the document of --json, or of its rest. */
+export function documentText(document: unknown): string {
+  return JSON.stringify(document, undefined, 2).replace(/^\{/, documentStart);
 }
 
 /** Writes to standard error. With `2>&1`, the text comes after all output so far, even if the reader is slow. */

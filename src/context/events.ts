@@ -8,6 +8,7 @@ import type { Layout } from '../cluster/layout.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
+import type { KeyReport, ListedKey } from '../plan/key-reports.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import type {
   Account,
@@ -222,6 +223,19 @@ export type TribEvent =
   | { readonly type: 'backup-made'; readonly dir: string; readonly manifest: BackupManifest }
   /** The cluster as a topology file describes it. */
   | { readonly type: 'exported'; readonly layout: Layout }
+  /** A scan has found these keys. */
+  | { readonly type: 'keys-listed'; readonly keys: readonly ListedKey[] }
+  /** A scan is complete. */
+  | ({ readonly type: 'keys-counted' } & KeyReport)
+  /** A batch of keys was deleted. */
+  | { readonly type: 'keys-deleted'; readonly keys: number }
+  /** This run has stopped deleting, however it ended. The number is not exact after a lost reply or a new master. */
+  | {
+      readonly type: 'deletion-ended';
+      readonly deleted: number;
+      readonly isExact: boolean;
+      readonly isComplete: boolean;
+    }
   /** A key was looked up. */
   | { readonly type: 'key-located'; readonly location: KeyLocation }
   /** A cluster was compared with a topology file. */
@@ -239,6 +253,7 @@ export interface Finished {
     | 'call'
     | 'diff'
     | 'export'
+    | 'keys'
     | 'locate'
     | 'wait'
     | 'backup'

@@ -227,6 +227,7 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'import-keys': importKeys,
   // Loaded on demand, since every other plan would pay for them at its start.
   'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
+  'delete-keys': async (step, context) => (await import('../steps/delete-keys.ts')).deleteKeys(step, context),
   'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };
 

@@ -64,6 +64,7 @@ export class Tally {
         if (!this.sentBySlot.has(event.slot)) this.sentBySlot.set(event.slot, event.keys);
         break;
       case 'keys-written':
+      case 'keys-deleted':
         this.#writtenKeys += event.keys;
         break;
       case 'sync-progress':

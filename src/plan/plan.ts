@@ -96,6 +96,7 @@ export const planOperations = [
   'set-timeout',
   'fix',
   'restore',
+  'delete-keys',
   'import',
   'sync',
   'topology',

@@ -8,9 +8,9 @@ import { TribError } from '../core/errors.ts';
 import type { KeepRules } from '../plan/steps/keep-rules.ts';
 import { type CompactionRule, crossesSlots, idOfRule } from '../protocol/modules/compaction.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
-import type { Address } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
-import { retryUnavailable } from '../transfer/live/retry-unavailable.ts';
+import { openClusterOf } from '../transfer/live/open.ts';
+import { retryOn } from '../transfer/live/retry-unavailable.ts';
 import {
   createRules,
   type Family,
@@ -20,15 +20,13 @@ import {
 } from '../transfer/series/create-rules.ts';
 import { inDataSet, rulesFrom } from '../transfer/series/read-rules.ts';
 import { aboutRules, missedSamples } from '../transfer/series/texts.ts';
-import { openDataSet } from './sync-keys/ends.ts';
 
 const familiesAtOnce = 100;
 
 /** Throws a TribError if a master refuses a rule, after it has created all others. */
 export async function keepRules(step: KeepRules, context: StepContext): Promise<'done' | 'already'> {
   const { rulesInTransit: transit, emit, pace, signal } = context;
-  const seeds = step.masters.map(({ address }) => address);
-  const data = await openDataSet(seeds, context);
+  const data = await openClusterOf(step.masters, context);
   data.beforeBatch = (master, commands) => pace?.throttle.giveWay(master, signal, commands);
   const ownerOf = (key: string): string => data.router.of(keySlot(key))?.id ?? '';
   const all = new Map([...step.rules, ...(transit?.pending ?? [])].map((rule) => [idOfRule(rule), rule]));
@@ -39,11 +37,7 @@ export async function keepRules(step: KeepRules, context: StepContext): Promise<
   const results: Awaited<ReturnType<typeof createMissing>> = [];
   try {
     for (const families of inChunks(familiesOf(open), familiesAtOnce)) {
-      const created = await retryUnavailable(context, seeds[0] as Address, async (isRepeated) => {
-        if (isRepeated) await data.survey();
-        return createMissing(data, families);
-      });
-      results.push(...created);
+      results.push(...(await retryOn([data], context, () => createMissing(data, families))));
       for (const { key, rules } of families) transit?.settle(rules, ownerOf(key));
     }
   } finally {

@@ -41,7 +41,7 @@ export interface KeyLocation extends Value {
   readonly error: string | null;
 }
 
-const lengthCommands: Readonly<Record<string, string>> = {
+export const lengthCommands: Readonly<Record<string, string>> = {
   string: 'STRLEN',
   list: 'LLEN',
   set: 'SCARD',

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { oneAhead } from '../../src/core/one-ahead.ts';
+import { oneAhead } from '../../src/core/interleave.ts';
 
 async function* numbers(log: string[], failsAt = -1): AsyncGenerator<number, void> {
   try {

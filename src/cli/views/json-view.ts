@@ -12,7 +12,7 @@ import type { Output, View } from './output.ts';
 type ListName = 'replies' | 'files' | 'restarted' | 'notes' | 'differing';
 
 export class JsonView implements View {
-  readonly reports: { preflight?: Preflight; account?: Account } = {};
+  readonly reports: { preflight?: Preflight; account?: Account; deletion?: object } = {};
   readonly #session: Session;
   readonly #output: Output;
   readonly #document = {};
@@ -39,6 +39,7 @@ export class JsonView implements View {
       this.#movesSlots = event.plan.steps.some(({ kind }) => kind === 'move-slots');
     if (event.type === 'preflight') this.reports.preflight = { results: event.results, memory: event.memory };
     if (event.type === 'accounted') this.reports.account = addAccounts(this.reports.account, event);
+    if (event.type === 'deletion-ended') this.reports.deletion = withoutType(event);
     if (event.type === 'finished') this.#end(event);
   }
 

@@ -24,6 +24,8 @@ export interface Output<P extends Plan = Plan> {
   readonly isAllResult?: boolean;
   /** --json has the numbers of moved slots and keys even if the plan moves nothing. */
   readonly countsMoves?: boolean;
+  /** The variables with which redis-cli skips its questions do not apply; only --yes does. */
+  readonly alwaysAsks?: boolean;
   /** By default the texts are those for moving slots. */
   readonly stop?: StopTexts | undefined;
 }

@@ -42,6 +42,7 @@ export class JobProgress {
         this.#addKeys(event.keys);
         break;
       case 'keys-written':
+      case 'keys-deleted':
         this.#addKeys(event.keys);
         break;
       case 'slot-moved':

@@ -72,12 +72,12 @@ export class Job {
       return ['This job does not move keys between masters, so it cannot be paused or throttled.'];
     this.#pace.change(change);
     const noPause = `A ${this.#plan?.operation} does not use MIGRATE, so --max-pause does not apply to it.`;
-    if (this.#usesRestore) return change.maxPauseMs === undefined ? [] : [noPause];
+    if (this.#isWithoutMigrate) return change.maxPauseMs === undefined ? [] : [noPause];
     return this.#progress.isByServers ? notesForServers(change) : [];
   }
 
-  get #usesRestore(): boolean {
-    return this.#plan?.steps.some((step) => kindOf(step).pacing === 'restore') ?? false;
+  get #isWithoutMigrate(): boolean {
+    return this.#plan?.steps.some((step) => ['restore', 'unlink'].includes(kindOf(step).pacing)) ?? false;
   }
 
   #describe(): RunningJob {
@@ -89,7 +89,7 @@ export class Job {
       host: hostname(),
       pid: process.pid,
       ...{ slots, keys, keysPerSecond },
-      limits: { ...this.#pace.limits, ...(this.#usesRestore && { maxPauseMs: null }) },
+      limits: { ...this.#pace.limits, ...(this.#isWithoutMigrate && { maxPauseMs: null }) },
       givesWayOn: this.#pace.throttle.givesWayOn,
     };
   }

@@ -1,5 +1,6 @@
 /** Decides for each type of a module whether a target reads it: by a probe, or else by the table of modules. */
 import type { NodeClient } from '../../client/node-client.ts';
+import { coreTypes } from '../../core/key-filter.ts';
 import {
   addedModules,
   doubtfulModules,
@@ -17,16 +18,13 @@ import { isBundledNode, versionOf } from '../../protocol/text/server-replies.ts'
 import { askReadsValue } from '../../transfer/module-probe.ts';
 import type { Mismatch, Server } from './facts.ts';
 
-/** Replies of TYPE that need no module. */
-const coreTypes = ['none', 'string', 'list', 'set', 'zset', 'hash', 'stream', 'array'];
-
 export class ModuleTypes {
   readonly #from: Modules;
   readonly #to: Modules;
   readonly #target: Server;
   readonly #slots: readonly SlotRange[];
   readonly #connect: (server: Server) => NodeClient;
-  readonly #seen = new Set(coreTypes);
+  readonly #seen = new Set(['none', ...coreTypes]);
   readonly #untested: string[] = [];
 
   /** `slots`: those of the target. */

@@ -13,6 +13,7 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   'add-node': () => import('../add-node/lines.ts'),
   create: () => import('../create/lines.ts'),
   'del-node': () => import('../del-node/lines.ts'),
+  'delete-keys': () => import('../delete-keys/lines.ts'),
   drain: () => import('../drain/lines.ts'),
   failover: () => import('../failover/lines.ts'),
   fix: () => import('../fix/lines.ts'),
@@ -30,7 +31,7 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
 export async function outputOf(whole: Plan): Promise<Output> {
   const { output } = await outputs[whole.operation]();
   // Its lines depend only on the plan.
-  if (whole.operation === 'restart') return output;
+  if (whole.operation === 'restart' || whole.operation === 'delete-keys') return output;
   const { terminal, countsMoves = false, stop } = output;
   const ofWhole = terminal?.preview;
   // The preview of the operation describes the cluster before the first move.

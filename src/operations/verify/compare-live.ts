@@ -1,7 +1,7 @@
 /** Compares two data sets that may be changing: a key differs only if it stays different for longer than a sync lags. */
 import { createHash } from 'node:crypto';
 import { delay } from '../../core/clock.ts';
-import { oneAhead } from '../../core/one-ahead.ts';
+import { oneAhead } from '../../core/interleave.ts';
 import { isSeries } from '../../protocol/modules/time-series.ts';
 import type { Ends } from '../../steps/sync-keys/ends.ts';
 import { clockToleranceMs } from '../../transfer/clock-warnings.ts';

@@ -1,10 +1,9 @@
 /** Reads the data sets of a comparison through failovers, and reports the progress. */
 
 import type { Context } from '../../context/context.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
-import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
+import { retryOn } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
 
@@ -31,14 +30,7 @@ export class Reading {
 
   /** Throws a TribError, or Interrupted. */
   retry<T>(read: () => Promise<T>): Promise<T> {
-    return retryUnavailable(
-      this.#context,
-      this.#sets[0]?.shards[0]?.address as Address,
-      async (isRepeated) => {
-        if (isRepeated) await Promise.all(this.#sets.map((data) => data.survey()));
-        return read();
-      },
-    );
+    return retryOn(this.#sets, this.#context, read);
   }
 
   async *keysOf(data: DataSet): AsyncGenerator<KeyName[], void> {

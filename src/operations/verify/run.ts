@@ -10,7 +10,7 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { librariesIn } from '../../plan/steps/restore-files.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type Ends, openDataSet, withEnds } from '../../steps/sync-keys/ends.ts';
+import { type Ends, withEnds } from '../../steps/sync-keys/ends.ts';
 import {
   compareLibraries,
   type LibraryDifference,
@@ -23,6 +23,7 @@ import { listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
+import { openDataSet } from '../../transfer/live/open.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './compare-backup.ts';
 import { compareLive } from './compare-live.ts';

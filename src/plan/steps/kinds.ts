@@ -7,6 +7,7 @@ import { assignSlotsKind } from './assign-slots.ts';
 import { cancelMigrationKind } from './cancel-migration.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims.ts';
 import { copyFunctionsKind, copyLibrariesKind } from './copy-functions.ts';
+import { deleteKeysKind } from './delete-keys.ts';
 import { failoverKind, takeOverKind } from './failover.ts';
 import { forgetKind } from './forget.ts';
 import { gatherKeysKind } from './gather-keys.ts';
@@ -72,6 +73,7 @@ export const stepKinds = {
   'roll-back': rollBackKind,
   'load-functions': loadFunctionsKind,
   'restore-files': restoreFilesKind,
+  'delete-keys': deleteKeysKind,
   'import-keys': importKeysKind,
   'sync-keys': syncKeysKind,
   'keep-rules': keepRulesKind,

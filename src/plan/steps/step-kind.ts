@@ -45,8 +45,8 @@ export interface StepKind<S> {
    * (engine/side-by-side.ts).
    */
   readonly runs: 'together' | 'alone' | 'paired';
-  /** The command with which it sends keys at the pace that the operator sets. */
-  readonly pacing: 'migrate' | 'restore' | 'none';
+  /** The command with which it sends or deletes keys at the pace that the operator sets. */
+  readonly pacing: 'migrate' | 'restore' | 'unlink' | 'none';
   /** True if it only serves other steps, as waits do, so that it is no reason to resume a plan. */
   readonly isAuxiliary?: true;
   /**

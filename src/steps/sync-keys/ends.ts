@@ -1,13 +1,12 @@
 /** Connects to the source and the target of a sync or a comparison. */
 
-import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { OnlyBalancer } from '../../survey/addresses.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
-import { DataSet } from '../../transfer/live/data-set.ts';
+import type { DataSet } from '../../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../../transfer/live/from-db.ts';
+import { openDataSet } from '../../transfer/live/open.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import { hintForSource, poolOfSource } from '../import-keys/source.ts';
@@ -43,30 +42,6 @@ export function openSource(
     const more = lacksProxy ? ' To reach the source through a proxy too, add --from-proxy.' : '';
     throw new TribError(cause.code, cause.message, { hint: hint + more, cause });
   });
-}
-
-/** Waits for a failover in progress. The caller closes it. Throws a TribError. */
-export async function openDataSet(
-  seeds: readonly Address[],
-  context: Context,
-  pool: ClientPool = context.pool,
-  masterName?: string,
-  fromDb = 0,
-): Promise<DataSet> {
-  const data = await DataSet.open(pool, seeds, masterName, fromDb);
-  try {
-    // Waiting cures a failover, but not a missing route.
-    const resurvey = (): Promise<unknown> =>
-      data
-        .survey()
-        .catch((error: unknown) => (error instanceof OnlyBalancer ? error : Promise.reject(error)));
-    const result = await retryUnavailable(context, seeds[0] as Address, resurvey);
-    if (result instanceof OnlyBalancer) throw result;
-    return data;
-  } catch (error) {
-    data.close();
-    throw error;
-  }
 }
 
 /** Throws a TribError ("unsafe") if both ends are the same, "usage" if the source lacks the chosen database. */

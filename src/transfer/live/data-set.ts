@@ -21,6 +21,7 @@ import { KeyRouter } from '../../survey/key-router.ts';
 import type { ClockOffset } from '../clock-warnings.ts';
 import { aheadOf, clockOf } from '../server-clock.ts';
 import { groupByPlace, type KeyName, writingLane } from '../write/entries.ts';
+import { findInCluster } from './find-in-cluster.ts';
 import { finderFor } from './find-shards.ts';
 import { swapDatabase, swapInInfo } from './from-db.ts';
 import { type KeyCommand, type KeyRequest, pipelineOf, pipelineWithKeys, replication } from './pipelines.ts';
@@ -85,18 +86,20 @@ export class DataSet {
     masterName?: string,
     fromDb = 0,
   ): Promise<DataSet> {
-    // Reading every key would otherwise erase what a cache knows about their use.
-    const pool = new ClientPool(
-      { ...like.options, retryTimeoutMs: 0, noTouch: true },
-      like.clock,
-      like.directory,
-    );
+    const pool = poolLike(like);
     try {
       return new DataSet(pool, await finderFor(pool, seeds, masterName), fromDb);
     } catch (error) {
       pool.close();
       throw error;
     }
+  }
+
+  /** Like `open`, but trusts no address: a survey fails unless one of the nodes proves its ID. */
+  static ofNodes(like: ClientPool, nodes: readonly Peer[]): DataSet {
+    const pool = poolLike(like);
+    const known: Layout = { shards: [], nodes, names: [], lines: [] };
+    return new DataSet(pool, (earlier = known) => findInCluster(pool, [], earlier), 0);
   }
 
   get layout(): Layout {
@@ -266,6 +269,11 @@ export class DataSet {
       throw new ConnectionLost(`${formatAddress(from.address)} replied: ${message}`);
     request.importer = redirection.kind === 'ASK' ? redirection.node : undefined;
   }
+}
+
+function poolLike({ options, clock, directory }: ClientPool): ClientPool {
+  // Reading every key would otherwise erase what a cache knows about their use.
+  return new ClientPool({ ...options, retryTimeoutMs: 0, noTouch: true }, clock, directory);
 }
 
 function requestOf({ db, key }: KeyName, commands: readonly Command[]): Request {

@@ -42,7 +42,8 @@ export async function findInCluster(
     for (const node of nodes) if (views.size === 0) await add(node);
   };
   await addFirst(earlier?.nodes ?? []);
-  if (views.size === 0) await addFirst((await surveySeed(pool, seeds).catch(asTemporary)).nodes);
+  if (views.size === 0 && seeds.length > 0)
+    await addFirst((await surveySeed(pool, seeds).catch(asTemporary)).nodes);
   const listed = (): NodeLine[] =>
     [...views.values()].flatMap(({ lines }) => lines).filter(({ flags }) => !flags.includes('handshake'));
   const peerOf = (line: NodeLine): Peer => ({
@@ -76,7 +77,7 @@ export async function findInCluster(
     return { shards, nodes: members.map(peerOf), names: members.map(({ id }) => id), lines };
   const [failure] = failures;
   if (failure === undefined) {
-    const seed = formatAddress(masters[0]?.address ?? (seeds[0] as Address));
+    const seed = formatAddress(masters[0]?.address ?? seeds[0] ?? (earlier?.nodes[0]?.address as Address));
     // No failover will cure that.
     if (earlier === undefined && owned.size === 0 && members.length === 1)
       throw new TribError('failed', `${seed} belongs to no cluster, and has no slots.`, {

@@ -34,8 +34,15 @@ export class KeyLister {
   #scans: Scan[] = [];
   #surveys = 0;
   #surveyedMs = 0;
+  readonly #type: string | undefined;
+  /** About how many keys the servers have looked at. */
+  scanned = 0;
+  /** True once a slot is scanned again, or on two nodes. */
+  mayRepeat = false;
 
-  constructor(data: DataSet, scope: Scope, slots = SlotSet.fromRanges(allSlots)) {
+  /** `type` needs Redis 6.0. */
+  constructor(data: DataSet, scope: Scope, slots = SlotSet.fromRanges(allSlots), type?: string) {
+    this.#type = type;
     this.#data = data;
     this.#scope = scope;
     this.#slots = slots;
@@ -72,6 +79,8 @@ export class KeyLister {
       this.#failed.has(slot) || this.#data.hasMoved(slot, this.#surveys);
     this.#slots = new SlotSet([...this.#slots].filter(isLeft));
     this.#failed.clear();
+    const hasOpen = shards.some(({ importing }) => importing.some((slot) => this.#slots.has(slot)));
+    this.mayRepeat ||= hasOpen || (this.#surveys > 0 && this.#slots.size > 0);
     this.#surveys = surveys;
     const scansOf = (shard: Shard, held: Iterable<number>): Scan[] => {
       const slots = new SlotSet([...held].filter((slot) => this.#slots.has(slot)));
@@ -94,6 +103,7 @@ export class KeyLister {
       'COUNT',
       scanCount,
       ...(match === undefined ? [] : ['MATCH', match]),
+      ...(this.#type === undefined ? [] : ['TYPE', this.#type]),
     ];
     const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     await this.#data.beforeBatch(client, ['SCAN']);
@@ -104,6 +114,7 @@ export class KeyLister {
     if (masterAt(shard.address, info).id !== shard.position.id || !Array.isArray(reply))
       throw new ConnectionLost(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
+    this.scanned += scanCount;
     return keysIn(reply[1])
       .map((key) => ({ db, key: key.latin1Slice() }))
       .filter(({ key }) => slots.has(keySlot(key)) && this.#scope.hasKey(key));

@@ -6,6 +6,7 @@ import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { transferRetries } from '../migrate/migrate.ts';
+import type { DataSet } from './data-set.ts';
 
 /** Shorter failures are normal while slots move. */
 const reportAfterMs = 500;
@@ -33,5 +34,13 @@ export async function retryUnavailable<T>(
     onWait: ({ message }, { elapsedMs }) => {
       if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });
     },
+  });
+}
+
+/** Like `retryUnavailable`, and looks for new masters before each further attempt. */
+export function retryOn<T>(sets: readonly DataSet[], context: Context, work: () => Promise<T>): Promise<T> {
+  return retryUnavailable(context, sets[0]?.shards[0]?.address as Address, async (isRepeated) => {
+    if (isRepeated) await Promise.all(sets.map((data) => data.survey()));
+    return work();
   });
 }

@@ -95,6 +95,20 @@ export const commands: Readonly<Record<string, (scene: Scene) => Use | Promise<U
     words: ['pace', seeds, '--json'],
     afterSuccess: ({ stdout }) => expect(JSON.parse(stdout).jobs).toEqual([]),
   }),
+  async keys({ seeds, live }) {
+    await live.call(1, 'SET', 'c', 'value');
+    return {
+      words: ['keys', seeds, '--match', 'c'],
+      afterSuccess: ({ stdout }) => expect(stdout).toBe('c\n'),
+    };
+  },
+  async 'delete-keys'({ seeds, live }) {
+    await live.call(1, 'SET', '{c}old', 'value');
+    return {
+      words: ['delete-keys', seeds, '--match', '*old', '--yes'],
+      afterSuccess: async () => expect(await live.call(1, 'EXISTS', '{c}old')).toBe(0),
+    };
+  },
   async locate({ seeds, live }) {
     await live.call(1, 'SET', 'c', 'value');
     return {

@@ -1,0 +1,34 @@
+/** `trib delete-keys`: deletes the keys that match a pattern. */
+import { TribCommand } from '../../cli/base-command.ts';
+import { guardFlags, planFlags } from '../../cli/flags.ts';
+import { moveFlags } from '../../cli/move-flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { clusterOf } from '../../cli/seeds.ts';
+import { chosenKeysOf, filterFlags } from '../keys/flags.ts';
+import { output } from './lines.ts';
+import { deleteKeys } from './run.ts';
+
+const { 'allow-eviction': _, ...guards } = guardFlags;
+const { helpGroup: _group, ...rate } = moveFlags.rate;
+
+export class DeleteKeysCommand extends TribCommand {
+  static override group = { name: 'data', position: 7 } as const;
+  static override summary = 'Delete the keys that match a pattern.';
+  static override description =
+    'Shows the number of keys, their size and examples, and asks; only --yes skips that. Then it deletes them with UNLINK, in every database, through failovers and moving slots. If more than about twice as many keys match as the plan says, it stops with exit code 5.\n\ntrib pace pauses or slows it, and trib resume finishes it after an interruption.';
+  static override usage = 'delete-keys HOST:PORT --match PATTERN';
+  static override examples = [
+    "<%= config.bin %> delete-keys 127.0.0.1:7000 --match 'session:*'",
+    "<%= config.bin %> delete-keys 127.0.0.1:7000 --match 'cache:*' --no-ttl --dry-run",
+  ];
+  static override flags = { ...filterFlags, rate, ...guards, ...planFlags };
+
+  override async run(): Promise<void> {
+    const { flags, words } = await this.read(DeleteKeysCommand);
+    const cluster = await clusterOf(words);
+    const session = await this.session(flags, cluster);
+    const request = { ...chosenKeysOf(flags), match: flags.match ?? [], keysPerSecond: flags.rate };
+    const runner = new Runner(session, { output, flags, question: 'Do you want to delete these keys?' });
+    await runner.run(deleteKeys({ ...runner.options, ...request, seeds: cluster.seeds }));
+  }
+}

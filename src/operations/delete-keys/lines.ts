@@ -1,0 +1,42 @@
+/** Output of `trib delete-keys`. */
+import type { Session } from '../../cli/session.ts';
+import { marked } from '../../cli/views/marks.ts';
+import type { EventOf, Output } from '../../cli/views/output.ts';
+import { capital } from '../../cli/views/terminal/text.ts';
+import { counted } from '../../core/counted.ts';
+import { describeStep, type Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
+import { keyLines } from '../../transfer/keys-differ.ts';
+
+export const output: Output = {
+  pipe: {
+    planned: (plan) => [`${headingOf(plan)}, such as:`, ...keyLines(examplesOf(plan))],
+    stepStarted: () => [],
+    on: { 'deletion-ended': endLines },
+  },
+  terminal: {
+    preview: (plan) => ({ heading: headingOf(plan), table: [{ head: 'EXAMPLES', cells: examplesOf(plan) }] }),
+    on: { 'deletion-ended': endLines },
+  },
+  stop: {
+    from: 'step-started',
+    stopping: 'Finishing the keys in progress.\nPress Ctrl-C again to exit at once.',
+    stopped: 'Stopped. Matching keys may be left.',
+  },
+  countsMoves: true,
+  alwaysAsks: true,
+};
+
+function headingOf({ steps }: Plan): string {
+  return capital(steps.map(describeStep).join(', '));
+}
+
+function examplesOf({ steps }: Plan): string[] {
+  return stepsOf(steps, 'delete-keys').flatMap(({ examples }) => examples);
+}
+
+function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, session: Session): string[] {
+  const text = `Deleted ${isExact ? '' : 'about '}${counted(deleted, 'key')}${isComplete ? '' : ' so far'}.`;
+  const doubt = isExact ? '' : ' The number is not exact, because a master changed or did not answer.';
+  return [marked(isComplete ? 'done' : 'note', text + doubt, session)];
+}

@@ -1,0 +1,71 @@
+/** Counts the keys that match a pattern, and deletes them by a plan. */
+import { answeringNodes } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
+import { type TribEvent, unchanged, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { TribError } from '../../core/errors.ts';
+import { checkedFilter, describeFilter } from '../../core/key-filter.ts';
+import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { withContext } from '../../engine/with-context.ts';
+import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
+import type { DeleteKeys } from '../../plan/steps/delete-keys.ts';
+import { masterNamed } from '../../survey/named-node.ts';
+import { KeyScan, mayRepeatWarning } from '../../transfer/live/key-scan.ts';
+import { openClusterOf } from '../../transfer/live/open.ts';
+import { sizesOf } from '../../transfer/live/read-keys.ts';
+import { nameOfKey } from '../../transfer/live/scope.ts';
+import type { ChosenKeys } from '../keys/run.ts';
+
+export interface DeleteKeysOptions extends SeededOptions, ChosenKeys {
+  /** At least one pattern; "*" for all keys. */
+  readonly match: string | readonly string[];
+  readonly keysPerSecond?: number | undefined;
+}
+
+const maxExamples = 5;
+
+/** Ends with a "finished" event, whose `keys` were deleted. Throws a TribError. */
+export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent, void> {
+  return withContext(options, async function* (context) {
+    const { seeds, node, keysPerSecond, maxLoadPercent, pool } = context;
+    const filter = { ...checkedFilter(context), match: [context.match ?? []].flat() };
+    if (filter.match.length === 0)
+      throw new TribError('usage', "Missing --match PATTERN. To choose among all keys, use --match '*'.");
+    const moveOptions = { ...defaultMoveOptions, keysPerSecond };
+    context.pace?.start({ ...moveOptions, maxLoadPercent });
+    const topology = await surveySettled(context, seeds, untilJoined());
+    const master = node === undefined ? undefined : await masterNamed(pool, topology, node);
+    const chosen = { nodes: answeringNodes(topology).map(refTo), filter, inSlots: master?.slots };
+    const step: DeleteKeys = { kind: 'delete-keys', ...chosen, ...(await measure(chosen, context)) };
+    if (step.keys === 0) {
+      const state = `There are no ${describeFilter(filter)}${master ? ' on that master' : ''}.`;
+      return yield* unchanged('delete-keys', state, context.elapsedMs());
+    }
+    yield yield* runPlan(plainPlan('delete-keys', topology.seed, [step], moveOptions), topology, context);
+  });
+}
+
+async function measure(
+  chosen: Pick<DeleteKeys, 'nodes' | 'filter' | 'inSlots'>,
+  context: Context,
+): Promise<Pick<DeleteKeys, 'keys' | 'bytes' | 'examples'>> {
+  const data = await openClusterOf(chosen.nodes, context);
+  try {
+    const scan = new KeyScan(data, chosen, context);
+    const examples: string[] = [];
+    let [keys, bytes] = [0, 0];
+    for await (const sized of scan.batches((names) => sizesOf(data, names))) {
+      for (const key of sized) {
+        bytes += key.bytes ?? Number.NaN;
+        // Each key has the same chance to be an example.
+        const place = ++keys <= maxExamples ? keys - 1 : context.random.below(keys);
+        if (place < maxExamples) examples[place] = nameOfKey(key);
+      }
+    }
+    if (scan.mayRepeat) context.emit(warning(mayRepeatWarning));
+    return { keys, bytes: Number.isNaN(bytes) ? undefined : bytes, examples: examples.sort() };
+  } finally {
+    data.close();
+  }
+}

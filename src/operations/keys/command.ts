@@ -1,0 +1,56 @@
+/** `trib keys`: lists, counts or measures the keys of a cluster. */
+import { boolean, string } from '@oclif/core/flags';
+import { TribCommand } from '../../cli/base-command.ts';
+import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
+import { clusterOf } from '../../cli/seeds.ts';
+import { chosenKeysOf, filterFlags } from './flags.ts';
+import { keys } from './run.ts';
+import { showKeys } from './view.ts';
+
+export class Keys extends TribCommand {
+  static override group = { name: 'data', position: 6 } as const;
+  static override summary = 'List or count keys, or find the biggest keys and prefixes.';
+  static override description =
+    'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key.';
+  static override usage = 'keys HOST:PORT';
+  static override examples = [
+    "<%= config.bin %> keys 127.0.0.1:7000 --match 'session:*'",
+    '<%= config.bin %> keys 127.0.0.1:7000 --biggest 20',
+    '<%= config.bin %> keys 127.0.0.1:7000 --by-prefix --no-ttl',
+  ];
+  static override flags = {
+    ...filterFlags,
+    count: boolean({ summary: 'Print only the number of keys.', exclusive: ['biggest', 'by-prefix'] }),
+    biggest: wholeNumber({
+      summary: 'Show the N keys that use the most memory.',
+      helpValue: 'N',
+      min: 1,
+      max: 1000,
+    }),
+    'by-prefix': boolean({ summary: 'Show keys and memory for each prefix.' }),
+    separator: string({
+      summary: 'Ends each part of a prefix; ":" by default.',
+      helpValue: 'TEXT',
+      dependsOn: ['by-prefix'],
+    }),
+    depth: wholeNumber({
+      summary: 'Parts in a prefix; 1 by default.',
+      helpValue: 'N',
+      min: 1,
+      max: 100,
+      dependsOn: ['by-prefix'],
+    }),
+    ...loadFlags,
+    yes: consentGiven,
+  };
+
+  override async run(): Promise<void> {
+    const { flags, words } = await this.read(Keys);
+    const cluster = await clusterOf(words, { onlyReads: true });
+    const session = await this.session(flags, cluster);
+    const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;
+    const request = { ...chosenKeysOf(flags), count, biggest, byPrefix, separator, depth, maxLoadPercent };
+    const listsNames = !count && !byPrefix && biggest === undefined;
+    await showKeys(keys({ ...session.connection, ...request, seeds: cluster.seeds }), listsNames, session);
+  }
+}

@@ -1,0 +1,79 @@
+/** The count and the tables of `trib keys`. Pipes get plain numbers, with the name last, since it may have spaces. */
+import type { Session } from '../../cli/session.ts';
+import { tableLines } from '../../cli/views/table.ts';
+import { type Column, columns } from '../../cli/views/terminal/columns.ts';
+import { roughly } from '../../context/jobs/job-text.ts';
+import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
+import type { BigKey, KeyReport, PrefixRow } from '../../plan/key-reports.ts';
+import { escapedName } from './names.ts';
+import { sumOf } from './prefixes.ts';
+
+const maxRowsOnTerminal = 40;
+const barWidth = 20;
+
+export function reportLines({ count, biggest, prefixes }: KeyReport, session: Session): string[] {
+  const tables = [
+    ...(biggest ? [ofBiggest(biggest, session)] : []),
+    ...(prefixes ? [ofPrefixes(prefixes, session)] : []),
+  ];
+  if (tables.length === 0) return [String(count)];
+  if (!session.isTerminal) return tables.flatMap((table) => ['', ...forPipe(table)]).slice(1);
+  if (count === 0) return ['No keys.'];
+  const total = `${counted(count, 'key')}${prefixes ? `, ${byteCount(sumOf(prefixes).bytes)}` : ''} in all`;
+  return [...tables.flatMap((table) => [...columns(table, session, 0), '']), total];
+}
+
+function forPipe(table: readonly Column[]): string[] {
+  const ordered = [...table.slice(1), ...table.slice(0, 1)].filter(({ head }) => head !== '');
+  const rows = Array.from(table[0]?.cells ?? [], (_, row) => ordered.map(({ cells }) => cells[row] ?? ''));
+  return tableLines({ head: ordered.map(({ head }) => head), rows });
+}
+
+function ofBiggest(keys: readonly BigKey[], { isTerminal }: Session): Column[] {
+  const ttlText = (ms: number): string => (isTerminal ? roughly(ms) : String(Math.ceil(ms / 1000)));
+  const showsDatabase = !isTerminal || keys.some(({ database }) => database !== 0);
+  return [
+    { head: 'KEY', cells: keys.map(escapedName) },
+    bytesColumn(keys, isTerminal),
+    { head: 'TYPE', cells: keys.map(({ type }) => type) },
+    { head: 'LENGTH', align: 'right', cells: keys.map(({ length }) => String(length ?? '-')) },
+    { head: 'TTL', align: 'right', cells: keys.map(({ ttlMs }) => (ttlMs === null ? '-' : ttlText(ttlMs))) },
+    {
+      head: 'DB',
+      align: 'right',
+      cells: keys.map(({ database }) => (showsDatabase ? String(database) : '')),
+    },
+    { head: 'SLOT', align: 'right', spare: 1, cells: keys.map(({ slot }) => String(slot)) },
+    { head: 'MASTER', cells: keys.map(({ master }) => master) },
+  ];
+}
+
+function ofPrefixes(all: readonly PrefixRow[], { isTerminal, signs }: Session): Column[] {
+  const rest = isTerminal ? all.slice(maxRowsOnTerminal) : [];
+  const rows = rest.length < 2 ? all : [...all.slice(0, maxRowsOnTerminal), { prefix: null, ...sumOf(rest) }];
+  const total = sumOf(all).bytes;
+  const percent = (share: number): string => `${(100 * share).toFixed(1)}%`;
+  const bar = (share: number): string =>
+    signs.full.repeat(Math.round(share * barWidth)).padEnd(barWidth, signs.empty);
+  return [
+    { head: 'PREFIX', cells: rows.map(({ prefix }) => prefix ?? '(others)') },
+    { head: 'KEYS', align: 'right', cells: rows.map(({ keys }) => String(keys)) },
+    bytesColumn(rows, isTerminal),
+    { head: 'SHARE', align: 'right', cells: rows.map(({ bytes }) => percent(bytes / total)) },
+    { head: '', colour: 'cyan', spare: 1, cells: rows.map(({ bytes }) => bar(bytes / total)) },
+    {
+      head: 'NO-TTL',
+      align: 'right',
+      cells: rows.map(({ keys, keysWithoutTtl }) => percent(keysWithoutTtl / keys)),
+    },
+  ];
+}
+
+function bytesColumn(rows: readonly { readonly bytes: number }[], isTerminal: boolean): Column {
+  return {
+    head: 'BYTES',
+    align: 'right',
+    cells: rows.map(({ bytes }) => (isTerminal ? byteCount(bytes) : String(bytes))),
+  };
+}

@@ -1,0 +1,25 @@
+/** Converts the names of keys for JSON and for lines of text. Both forms tell the exact bytes. Pure. */
+import { isUtf8 } from 'node:buffer';
+import { escapeBytes } from '../../core/escape.ts';
+import type { ListedKey } from '../../plan/key-reports.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
+
+/** Anything but printable ASCII, and the backslash. */
+const special = /[^ -[\]-~]/;
+
+export function listedKey({ db: database, key }: KeyName): ListedKey {
+  if (!special.test(key)) return { key, database };
+  const bytes = Buffer.from(key, 'latin1');
+  return { key: bytes.toString(), database, ...(!isUtf8(bytes) && { base64: bytes.toString('base64') }) };
+}
+
+export function escapedName({ key, base64 }: ListedKey): string {
+  if (!special.test(key)) return key;
+  return escapedLatin1(
+    (base64 === undefined ? Buffer.from(key) : Buffer.from(base64, 'base64')).latin1Slice(),
+  );
+}
+
+export function escapedLatin1(text: string): string {
+  return escapeBytes(Buffer.from(text.replaceAll('\\', '\\\\'), 'latin1'));
+}

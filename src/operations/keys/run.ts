@@ -1,0 +1,106 @@
+/** Lists, counts or measures the keys of a whole cluster. Only reads. */
+import type { Context } from '../../context/context.ts';
+import { finishedWithoutMoves, type TribEvent, warning } from '../../context/events.ts';
+import type { SeededOptions } from '../../context/options.ts';
+import { TribError } from '../../core/errors.ts';
+import { checkedFilter, type KeyFilter } from '../../core/key-filter.ts';
+import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { withContext } from '../../engine/with-context.ts';
+import type { KeyReport } from '../../plan/key-reports.ts';
+import { defaultMoveOptions } from '../../plan/plan.ts';
+import { masterNamed } from '../../survey/named-node.ts';
+import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
+import { KeyScan, mayRepeatWarning } from '../../transfer/live/key-scan.ts';
+import { openDataSet } from '../../transfer/live/open.ts';
+import { accepted } from '../../transfer/live/read-keys.ts';
+import { retryOn } from '../../transfer/live/retry-unavailable.ts';
+import type { KeyName } from '../../transfer/write/entries.ts';
+import { Biggest } from './biggest.ts';
+import { listedKey } from './names.ts';
+import { maxPrefixes, Prefixes } from './prefixes.ts';
+
+export interface ChosenKeys extends KeyFilter {
+  /** Only the slots that this master has at the start: its ID, a prefix of that, or its address. */
+  readonly node?: string | undefined;
+}
+
+/** With `count`, `biggest` or `byPrefix`, no names are listed. */
+export interface KeysOptions extends SeededOptions, ChosenKeys {
+  readonly count?: boolean | undefined;
+  /** How many of the largest keys to report. */
+  readonly biggest?: number | undefined;
+  readonly byPrefix?: boolean | undefined;
+  /** A prefix has `depth` parts that end at `separator`; by default one, and ":". */
+  readonly separator?: string | undefined;
+  readonly depth?: number | undefined;
+}
+
+type Result = Omit<KeyReport, 'mayRepeat'>;
+
+/** Yields "keys-listed" no faster than the caller reads, and ends with "keys-counted" and "finished". Throws a TribError. */
+export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
+  return withContext(options, async function* (context) {
+    const { seeds, node, biggest, byPrefix, maxLoadPercent, pool } = context;
+    const filter = checkedFilter(context);
+    refuseWrongReport(context);
+    context.pace?.start({ ...defaultMoveOptions, maxLoadPercent });
+    const master =
+      node === undefined
+        ? undefined
+        : await masterNamed(pool, await surveySettled(context, seeds, untilJoined()), node);
+    const data = await openDataSet(seeds, context);
+    try {
+      const scan = new KeyScan(data, { filter, inSlots: master?.slots }, context);
+      const result =
+        biggest !== undefined || byPrefix ? await measure(scan, data, context) : yield* list(scan, context);
+      if (scan.mayRepeat) yield warning(mayRepeatWarning);
+      yield { type: 'keys-counted', ...result, mayRepeat: scan.mayRepeat };
+    } finally {
+      data.close();
+    }
+    yield finishedWithoutMoves('keys', true, context.elapsedMs());
+  });
+}
+
+function refuseWrongReport({ biggest = 1, depth = 1, separator }: KeysOptions): void {
+  if (separator === '') throw new TribError('usage', '--separator needs a text, such as ":".');
+  for (const [name, value] of Object.entries({ biggest, depth }))
+    if (!Number.isInteger(value) || value < 1)
+      throw new TribError('usage', `${name} takes a whole number from 1, not ${value}.`);
+}
+
+async function* list(scan: KeyScan, options: KeysOptions): AsyncGenerator<TribEvent, Result> {
+  let count = 0;
+  for await (const names of scan.batches((all) => all)) {
+    count += names.length;
+    if (names.length > 0 && !options.count) yield { type: 'keys-listed', keys: names.map(listedKey) };
+  }
+  return { count };
+}
+
+async function measure(scan: KeyScan, data: DataSet, context: Context & KeysOptions): Promise<Result> {
+  const { separator = ':', depth = 1 } = context;
+  const biggest = context.biggest === undefined ? undefined : new Biggest(context.biggest);
+  const prefixes = context.byPrefix ? new Prefixes(separator, depth) : undefined;
+  const commands = [['MEMORY', 'USAGE'], ...(prefixes ? [['PTTL']] : [])];
+  const read = async (names: KeyName[]) => ({ names, answers: await data.askEach(names, ...commands) });
+  let count = 0;
+  for await (const { names, answers } of scan.batches(read)) {
+    for (const [index, { db, key }] of names.entries()) {
+      const [bytes, ttlMs] = accepted(answers[index] as Answer, 'MEMORY USAGE', 'PTTL');
+      if (typeof bytes !== 'number') continue;
+      count++;
+      biggest?.add({ db, key, bytes });
+      prefixes?.add(key, bytes, ttlMs !== -1);
+    }
+  }
+  const rows = prefixes?.rows;
+  if (rows?.at(-1)?.prefix === null) context.emit(warning(tooManyPrefixes));
+  return {
+    count,
+    ...(biggest && { biggest: await retryOn([data], context, () => biggest.describe(data)) }),
+    ...(rows && { prefixes: rows }),
+  };
+}
+
+const tooManyPrefixes = `There are more than ${maxPrefixes} prefixes. The last row sums up the smallest, and may include keys of other rows. Try a lower --depth or another --separator.`;

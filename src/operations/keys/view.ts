@@ -1,0 +1,97 @@
+/** Prints the events of `trib keys` as they come. Standard output gets only the result, and its reader sets the pace. */
+import { type Session, writeJson } from '../../cli/session.ts';
+import { continueDocument, isOutputRead } from '../../cli/standard-streams.ts';
+import { eventLine } from '../../cli/views/data.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
+import type { TribEvent } from '../../context/events.ts';
+import type { ListedKey } from '../../plan/key-reports.ts';
+import { escapedName } from './names.ts';
+
+type Events = AsyncIterable<TribEvent>;
+
+export function showKeys(given: Events, listsNames: boolean, session: Session): Promise<void> {
+  const events = whileRead(given);
+  if (session.mode === 'events') return showEvents(events, session);
+  return session.mode === 'json'
+    ? showJson(events, listsNames, session)
+    : showText(events, listsNames, session);
+}
+
+async function* whileRead(events: Events): Events {
+  for await (const event of events) {
+    yield event;
+    if (!(await isOutputRead())) return;
+  }
+}
+
+async function showEvents(events: Events, session: Session): Promise<void> {
+  for await (const event of events) session.write(`${eventLine(event)}\n`);
+}
+
+async function showJson(events: Events, listsNames: boolean, session: Session): Promise<void> {
+  const [report, notes] = [{}, [] as object[]];
+  let hasBegun = false;
+  try {
+    for await (const event of events) {
+      if (event.type === 'keys-listed') {
+        session.write(hasBegun ? ',\n' : '{\n  "keys": [\n');
+        session.write(event.keys.map((key) => `    ${JSON.stringify(key)}`).join(',\n'));
+        hasBegun = true;
+      }
+      if (event.type === 'note') notes.push({ severity: event.severity, message: event.message });
+      if (event.type === 'keys-counted') Object.assign(report, { ...event, type: undefined });
+    }
+  } finally {
+    if (hasBegun) continueDocument('\n  ],');
+  }
+  writeJson(session, {
+    ok: true,
+    ...(listsNames && !hasBegun && { keys: [] }),
+    ...report,
+    ...(notes.length > 0 && { notes }),
+  });
+}
+
+async function showText(events: Events, listsNames: boolean, session: Session): Promise<void> {
+  const line = session.isTerminal && !session.isQuiet ? await progressLine(session) : undefined;
+  const warnings = new Set<string>();
+  const warn = (text: string): void => {
+    line?.clear();
+    if (!warnings.has(text)) writeWarning(text, session);
+    warnings.add(text);
+  };
+  const print = (lines: readonly string[]): void => {
+    line?.clear();
+    session.writeData(`${lines.join('\n')}\n`);
+  };
+  try {
+    for await (const event of events) {
+      line?.show(event);
+      if (event.type === 'keys-listed') print(event.keys.map(nameLine));
+      if (event.type === 'note') warn(event.message);
+      if (event.type === 'retrying') warn(`${event.reason} (trying again)`);
+      if (event.type === 'keys-counted' && !listsNames)
+        print((await import('./lines.ts')).reportLines(event, session));
+    }
+  } finally {
+    line?.clear();
+  }
+}
+
+/** An escaped name has no tab. */
+function nameLine(key: ListedKey): string {
+  return key.database === 0 ? escapedName(key) : `${escapedName(key)}\t(database ${key.database})`;
+}
+
+async function progressLine(session: Session) {
+  const view = new (await import('../../cli/views/terminal/terminal-view.ts')).TerminalView(
+    session,
+    {},
+    false,
+  );
+  return {
+    show: (event: TribEvent) =>
+      (event.type === 'progress' || event.type === 'giving-way') && view.show(event),
+    clear: () => view.pause(),
+  };
+}

@@ -1,0 +1,39 @@
+/** Defines what `trib keys` reports as data. */
+
+export interface ListedKey {
+  /** As UTF-8. */
+  readonly key: string;
+  /** The exact name; only if it is not valid UTF-8. */
+  readonly base64?: string;
+  readonly database: number;
+}
+
+export interface BigKey extends ListedKey {
+  readonly type: string;
+  readonly bytes: number;
+  /** Bytes of a string or elements of a collection; null if it is unknown. */
+  readonly length: number | null;
+  /** null: the key does not expire. */
+  readonly ttlMs: number | null;
+  readonly slot: number;
+  readonly master: string;
+}
+
+export interface PrefixRow {
+  /** Escaped, such as "user:<n>:*". null: the rest, if there are too many prefixes. */
+  readonly prefix: string | null;
+  readonly keys: number;
+  readonly bytes: number;
+  readonly keysWithoutTtl: number;
+  readonly bytesWithoutTtl: number;
+}
+
+export interface KeyReport {
+  /** Keys that passed the filter. */
+  readonly count: number;
+  /** True if slots moved or failed over, so that keys may have been listed or counted twice. */
+  readonly mayRepeat: boolean;
+  /** Each if it was requested, the largest first. */
+  readonly biggest?: readonly BigKey[];
+  readonly prefixes?: readonly PrefixRow[];
+}

@@ -1,0 +1,110 @@
+/** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
+import type { StepContext } from '../context/context.ts';
+import { Conflict } from '../context/jobs/conflict.ts';
+import { allEnded } from '../core/all-ended.ts';
+import { counted } from '../core/counted.ts';
+import { type DeleteKeys, maxDeleted } from '../plan/steps/delete-keys.ts';
+import type { DataSet } from '../transfer/live/data-set.ts';
+import { KeyScan } from '../transfer/live/key-scan.ts';
+import { openClusterOf } from '../transfer/live/open.ts';
+import { accepted } from '../transfer/live/read-keys.ts';
+import { retryOn } from '../transfer/live/retry-unavailable.ts';
+import type { KeyName } from '../transfer/write/entries.ts';
+
+/** Throws a TribError ("unsafe") if far more keys match than the plan says, and Interrupted. */
+export async function deleteKeys(step: DeleteKeys, context: StepContext): Promise<'done' | 'already'> {
+  const data = await openClusterOf(step.nodes, context);
+  const deletion = new Deletion(step, data, context);
+  try {
+    await deletion.run();
+    return deletion.deleted > 0 ? 'done' : 'already';
+  } finally {
+    data.close();
+    const { deleted, isExact, isComplete } = deletion;
+    context.emit({ type: 'deletion-ended', deleted, isExact, isComplete });
+  }
+}
+
+class Deletion {
+  readonly #step: DeleteKeys;
+  readonly #data: DataSet;
+  readonly #context: StepContext;
+  #matching = 0;
+  deleted = 0;
+  /** False if replies were lost, or a new master may have brought keys back. */
+  isExact = true;
+  isComplete = false;
+
+  constructor(step: DeleteKeys, data: DataSet, context: StepContext) {
+    this.#step = step;
+    this.#data = data;
+    this.#context = context;
+  }
+
+  async run(): Promise<void> {
+    const [data, context] = [this.#data, this.#context];
+    await this.#count();
+    while (!this.isComplete) {
+      const before = data.shards.map(({ position }) => position.id);
+      await this.#deleteAll();
+      const after = await retryOn([data], context, async () => {
+        await allEnded(data.shards.map((shard) => context.guards.of(shard).settle(context)));
+        return data.survey();
+      });
+      // A promoted replica or a restarted master may lack the last deletions.
+      this.isComplete = after.every(({ position }) => before.includes(position.id));
+      this.isExact &&= this.isComplete;
+    }
+  }
+
+  /** The plan may be old. */
+  async #count(): Promise<void> {
+    const scan = new KeyScan(this.#data, this.#step, this.#context);
+    for await (const keys of scan.batches(({ length }) => length)) {
+      this.#matching += keys;
+      if (this.#matching > maxDeleted(this.#step) && !scan.mayRepeat) throw this.#tooMany();
+    }
+  }
+
+  async #deleteAll(): Promise<void> {
+    const { pace, signal, emit } = this.#context;
+    // The deleted keys are the progress now.
+    const scan = new KeyScan(this.#data, this.#step, {
+      ...this.#context,
+      emit: (event) => event.type !== 'progress' && emit(event),
+    });
+    for await (const names of scan.batches((all) => all)) {
+      while (names.length > 0) {
+        const room = maxDeleted(this.#step) - this.deleted;
+        if (room <= 0) throw this.#tooMany();
+        const some = names.splice(0, Math.min(room, pace?.portionKeys ?? room));
+        await pace?.pass(some.length, signal);
+        // A key may have changed while it waited for its turn.
+        await retryOn([this.#data], this.#context, async () => this.#unlink(await scan.stillPassing(some)));
+      }
+    }
+  }
+
+  async #unlink(names: readonly KeyName[]): Promise<void> {
+    const { emit } = this.#context;
+    const answers = await this.#data.askEach(names, ['UNLINK']).catch((error: unknown) => {
+      this.isExact = false;
+      throw error;
+    });
+    const keys = answers.filter(({ replies }) => replies[0] === 1).length;
+    this.deleted += keys;
+    emit({ type: 'keys-deleted', keys });
+    emit({ type: 'progress', of: 'scan', unit: 'keys', done: this.deleted, total: this.#matching });
+    for (const answer of answers) accepted(answer, 'UNLINK');
+  }
+
+  #tooMany(): Conflict {
+    const approved = counted(this.#step.keys, 'key');
+    return new Conflict(
+      `More than ${maxDeleted(this.#step)} keys match, but the plan was made for ${approved}.`,
+      {
+        hint: 'To see what matches now, run trib delete-keys again.',
+      },
+    );
+  }
+}

@@ -1,0 +1,109 @@
+/** Finds the keys that pass a filter, on several masters at once and through failovers, and reports the progress. */
+import type { Context } from '../../context/context.ts';
+import { interleave } from '../../core/interleave.ts';
+import type { KeyFilter } from '../../core/key-filter.ts';
+import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import type { KeyName } from '../write/entries.ts';
+import type { Answer, DataSet } from './data-set.ts';
+import { KeyLister } from './list-keys.ts';
+import type { KeyCommand } from './pipelines.ts';
+import { accepted } from './read-keys.ts';
+import { retryOn } from './retry-unavailable.ts';
+import { Scope } from './scope.ts';
+import { allSlots } from './shard.ts';
+
+export interface ScanRequest {
+  readonly filter: KeyFilter;
+  /** All by default. */
+  readonly inSlots?: readonly SlotRange[] | undefined;
+}
+
+const mastersAtOnce = 4;
+const reportEveryMs = 100;
+
+/** Serves one scan. Its methods throw a TribError, or Interrupted. */
+export class KeyScan {
+  readonly #data: DataSet;
+  readonly #filter: KeyFilter;
+  readonly #context: Context;
+  readonly #listers: readonly KeyLister[];
+  readonly #total: number;
+  #reportedMs: number;
+
+  constructor(data: DataSet, { filter, inSlots = allSlots }: ScanRequest, context: Context) {
+    this.#data = data;
+    this.#filter = filter;
+    this.#context = context;
+    this.#reportedMs = context.clock.monotonicMs();
+    const [scope, wanted] = [new Scope(filter), SlotSet.fromRanges(inSlots)];
+    const shares = data.shards
+      .map((shard) => ({
+        shard,
+        own: [...SlotSet.fromRanges(shard.slots)].filter((slot) => wanted.has(slot)),
+      }))
+      .filter(({ own }) => own.length > 0);
+    this.#total = scope.countIn(shares.map(({ shard }) => shard));
+    this.#listers = shares.slice(0, mastersAtOnce).map((_, lane) => {
+      const ofLane = shares.flatMap(({ own }, index) => (index % mastersAtOnce === lane ? own : []));
+      return new KeyLister(data, scope, new SlotSet(ofLane), filter.type);
+    });
+    data.beforeBatch = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
+  }
+
+  /** True if slots have moved or failed over, so that keys may have come twice. */
+  get mayRepeat(): boolean {
+    return this.#listers.some((lister) => lister.mayRepeat);
+  }
+
+  /** Yields what `read` returns for each batch of keys. It is repeated after a failure, and so must only read. */
+  batches<T>(read: (names: KeyName[]) => T | Promise<T>): AsyncGenerator<T, void> {
+    return interleave(this.#listers.map((lister) => this.#batchesOf(lister, read)));
+  }
+
+  /** Those of the keys whose type and time to live pass the filter now. */
+  async stillPassing(names: KeyName[]): Promise<KeyName[]> {
+    const { type } = this.#filter;
+    return this.#lasting(type === undefined ? names : await this.#withReply(names, ['TYPE'], type));
+  }
+
+  async *#batchesOf<T>(
+    lister: KeyLister,
+    read: (names: KeyName[]) => T | Promise<T>,
+  ): AsyncGenerator<T, void> {
+    const { pace, signal } = this.#context;
+    for (;;) {
+      await pace?.untilContinued(signal);
+      const names = await retryOn([this.#data], this.#context, () => lister.next());
+      if (names === undefined) return;
+      this.#report();
+      yield await retryOn([this.#data], this.#context, async () => read(await this.#lasting(names)));
+    }
+  }
+
+  async #lasting(names: KeyName[]): Promise<KeyName[]> {
+    return this.#filter.noTtl ? this.#withReply(names, ['PTTL'], '-1') : names;
+  }
+
+  async #withReply(names: KeyName[], command: KeyCommand, wanted: string): Promise<KeyName[]> {
+    const answers = await this.#data.askEach(names, command);
+    const replyTo = (index: number): string => String(accepted(answers[index] as Answer, ...command)[0]);
+    return names.filter((_, index) => replyTo(index).toLowerCase() === wanted.toLowerCase());
+  }
+
+  #report(): void {
+    const { clock, emit } = this.#context;
+    if (clock.monotonicMs() - this.#reportedMs < reportEveryMs) return;
+    this.#reportedMs = clock.monotonicMs();
+    const done = this.#listers.reduce((sum, { scanned }) => sum + scanned, 0);
+    emit({
+      type: 'progress',
+      of: 'scan',
+      unit: 'keys',
+      done: Math.min(done, this.#total),
+      total: this.#total,
+    });
+  }
+}
+
+export const mayRepeatWarning =
+  'Slots moved or failed over during the scan, so some keys may have been listed or counted twice.';
