@@ -367,6 +367,15 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       },
     );
   },
+  async 'delete-keys'(onEnd) {
+    const { scene, seeds, cluster } = await startShards(onEnd);
+    const old = keysNamed('old');
+    for (const key of old) await cluster.masterOf(key).call('SET', key, key);
+    return scene(
+      (options) => trib.deleteKeys({ ...options, seeds, match: '*old*', type: 'string', noTtl: true }),
+      async () => expect(await lacking(seeds[0]?.port ?? 0, old)).toEqual(old),
+    );
+  },
   'fix of an open slot': fixWith(false),
   'fix --roll-back': fixWith(true),
   async 'fix of an unassigned slot'(onEnd) {

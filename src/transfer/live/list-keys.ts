@@ -7,7 +7,6 @@ import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
-import { keysIn } from '../../survey/slot-keys.ts';
 import type { KeyName } from '../write/entries.ts';
 import { type DataSet, masterAt } from './data-set.ts';
 import { isTemporary } from './retry-unavailable.ts';
@@ -115,8 +114,11 @@ export class KeyLister {
       throw new ConnectionLost(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
-    return keysIn(reply[1])
-      .map((key) => ({ db, key: key.latin1Slice() }))
-      .filter(({ key }) => slots.has(keySlot(key)) && this.#scope.hasKey(key));
+    const names: KeyName[] = [];
+    for (const bytes of reply[1] as Buffer[]) {
+      const key = bytes.latin1Slice();
+      if (slots.has(keySlot(key)) && this.#scope.hasKey(key)) names.push({ db, key });
+    }
+    return names;
   }
 }
