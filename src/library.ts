@@ -25,7 +25,7 @@ import { setTimeoutOfNodes as runSetTimeoutOfNodes } from './operations/set-time
 import { sync as runSync } from './operations/sync/run.ts';
 import { verify as runVerify } from './operations/verify/run.ts';
 import { wait as runWait } from './operations/wait/run.ts';
-import { type Address, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
+import { type Address, chosenDatabase, type Endpoint, parseEndpoints } from './protocol/text/addresses.ts';
 
 type Operation<Options> = (options: Options) => AsyncGenerator<TribEvent, void>;
 
@@ -59,19 +59,28 @@ function withSeeds<Options extends SeededOptions>(
   };
 }
 
+function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly database?: number | undefined }>(
+  operation: Operation<Options>,
+): Operation<Options> {
+  return async function* (options) {
+    const words = [options.seeds].flat().filter((seed) => typeof seed === 'string');
+    yield* operation({ ...options, database: chosenDatabase(words, options.database) });
+  };
+}
+
 export const addNode = withSeeds(runAddNode);
 export const backup = withSeeds(runBackup);
 export const call = withSeeds(runCall);
 export const check = withSeeds(runCheck);
 export const surveyCluster = withSeeds(runSurveyCluster);
 export const delNode = withSeeds(runDelNode);
-export const deleteKeys = withSeeds(runDeleteKeys);
+export const deleteKeys = inDatabaseOfUrl(withSeeds(runDeleteKeys));
 export const drain = withSeeds(runDrain);
 export const exportLayout = withSeeds(runExportLayout);
 export const failover = withSeeds(runFailover);
 export const fix = withSeeds(runFix);
 export const importKeys = withSeeds(runImportKeys);
-export const keys = withSeeds(runKeys);
+export const keys = inDatabaseOfUrl(withSeeds(runKeys));
 export const locate = withSeeds(runLocate);
 export const rebalance = withSeeds(runRebalance);
 export const replaceNode = withSeeds(runReplaceNode);

@@ -121,17 +121,16 @@ export class Journal {
     return this.unfinished().filter(({ plan }) => stepsOf(plan.steps, 'keep-rules').some(ofCluster));
   }
 
-  /** Removes older plans that move some of the same slots, restart the same nodes or delete the same keys: the new plan supersedes them. */
+  /** Removes older plans that move some of the same slots, restart the same nodes or also delete keys: the new plan supersedes them. */
   async #removeReplaced(file: string, plan: Plan): Promise<void> {
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {
       // Keep it: it restores settings that it changed on replicas.
       if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
-      const bothRestart = plan.operation === 'restart' && other.plan.operation === 'restart';
-      const isReplaced =
-        bothRestart ||
-        deleteAlike(plan, other.plan) ||
-        [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
+      // A deletion may have been stopped because its pattern was wrong.
+      const isRepeated =
+        plan.operation === other.plan.operation && ['restart', 'delete-keys'].includes(plan.operation);
+      const isReplaced = isRepeated || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
       const steps = stepsOf(other.plan.steps, 'keep-rules');
       if (isReplaced && steps.length === 0) this.remove(other.file);
       // It may have the only record of these rules, which must stay usable when its other steps no longer fit.
@@ -154,11 +153,6 @@ export class Journal {
       return [];
     }
   }
-}
-
-function deleteAlike(...plans: readonly [Plan, Plan]): boolean {
-  const [first, second] = plans.map(({ steps }) => stepsOf(steps, 'delete-keys')[0]?.filter.match.join('\n'));
-  return first !== undefined && first === second;
 }
 
 function importAlike(...plans: readonly [Plan, Plan]): boolean {

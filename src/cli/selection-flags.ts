@@ -3,7 +3,7 @@ import { string } from '@oclif/core/flags';
 import { TribError } from '../core/errors.ts';
 import { refuseEmptyPatterns } from '../core/key-filter.ts';
 import { normalSelection, type Selection } from '../core/selection.ts';
-import { splitAddresses } from '../protocol/text/addresses.ts';
+import { databasesInUrl, splitAddresses } from '../protocol/text/addresses.ts';
 import { type FlagsOf, wholeNumber } from './flags.ts';
 
 export type DatabaseFlags = FlagsOf<typeof databaseFlags> & { readonly from?: string | undefined };
@@ -46,13 +46,4 @@ export function fromDbOf({ from = '', 'from-db': given }: DatabaseFlags): number
     throw new TribError('usage', `--from names database ${named}, but --from-db ${given}: leave one out.`);
   // Many URLs end with /0 by habit, so it does not leave the other databases behind.
   return given ?? (named || undefined);
-}
-
-/** Clients take it from the path or from the parameter db. */
-function databasesInUrl(word: string): number[] {
-  if (!word.includes('://') || !URL.canParse(word)) return [];
-  const { pathname, searchParams } = new URL(word);
-  return [pathname.replaceAll(/^\/|\/$/g, ''), ...searchParams.getAll('db')]
-    .filter((text) => /^\d+$/.test(text))
-    .map(Number);
 }

@@ -3,6 +3,8 @@ import { TribError } from './errors.ts';
 import { describeSelection, normalSelection, type Selection } from './selection.ts';
 
 export interface KeyFilter extends Pick<Selection, 'match' | 'exclude'> {
+  /** All by default. */
+  readonly database?: number | undefined;
   /** Only the keys of this type, as TYPE names it. */
   readonly type?: string | undefined;
   /** Only the keys without a time to live. */
@@ -14,14 +16,14 @@ export const coreTypes = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'ar
 const moduleType = /^[\w-]{9}$/;
 
 /** Leaves out all other fields. Throws a TribError ("usage"). */
-export function checkedFilter({ match, exclude, type, noTtl }: KeyFilter): KeyFilter {
+export function checkedFilter({ match, exclude, database, type, noTtl }: KeyFilter): KeyFilter {
   if (type !== undefined && !coreTypes.includes(type.toLowerCase()) && !moduleType.test(type))
     throw new TribError(
       'usage',
       `--type takes ${coreTypes.join(', ')} or the type of a module, not "${type}".`,
     );
   refuseEmptyPatterns({ match, exclude });
-  return { match, exclude, type, noTtl };
+  return { match, exclude, database, type, noTtl };
 }
 
 /** An unset variable in a script must not select other keys, and succeed. Throws a TribError ("usage"). */
@@ -32,7 +34,7 @@ export function refuseEmptyPatterns(filter: KeyFilter): void {
 }
 
 /** Such as "hash keys without a time to live that match a:*". */
-export function describeFilter({ type, noTtl, ...patterns }: KeyFilter): string {
+export function describeFilter({ database, type, noTtl, ...patterns }: KeyFilter): string {
   const keys = `${type === undefined ? '' : `${type} `}keys${noTtl ? ' without a time to live' : ''}`;
-  return describeSelection(normalSelection(patterns)).replace('keys', keys);
+  return describeSelection(normalSelection({ ...patterns, fromDb: database })).replace('keys', keys);
 }

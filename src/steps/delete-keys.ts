@@ -1,9 +1,11 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
 import type { StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
 import { type DeleteKeys, maxDeleted } from '../plan/steps/delete-keys.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
 import type { DataSet } from '../transfer/live/data-set.ts';
 import { KeyScan } from '../transfer/live/key-scan.ts';
 import { openClusterOf } from '../transfer/live/open.ts';
@@ -54,6 +56,12 @@ class Deletion {
       // A promoted replica or a restarted master may lack the last deletions.
       this.isComplete = after.every(({ position }) => before.includes(position.id));
       this.isExact &&= this.isComplete;
+    }
+    for (const shard of data.shards) {
+      const hasReplica = data.layout.lines.some(({ masterId }) => masterId === shard.id);
+      if (!hasReplica || context.guards.of(shard).hasLiveReplica) continue;
+      const message = `No replica of ${formatAddress(shard.address)} is known to have the deletions. If one takes over before it has caught up, the keys come back.`;
+      context.emit(warning(message));
     }
   }
 

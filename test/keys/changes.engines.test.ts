@@ -4,6 +4,8 @@ import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { deleteKeys, keys } from '../../src/index.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { runToEnd } from '../engine/scene.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { clusterOn, handOver, moveSlots } from '../sync/scene.ts';
 import { bytesOf, callEach, numbered } from './data.ts';
@@ -79,6 +81,21 @@ describeOn(['bundled', 'redis-server', 'redis-8.8', 'valkey-9'], (engine) => {
     it('deletes exactly the matching keys', () => expectExactDeletion(change));
   });
 
+  if (engine === 'valkey-9')
+    it('deletes only in the database that a URL names', async () => {
+      for (const db of [0, 3]) await callEach(cluster, ['one'], (key) => ['SET', key, 'x'], db);
+      for await (const _ of deleteKeys({ seeds: `redis://${master(0).address}/3`, match: 'one' }));
+      expect((await trib(['keys', master(0).address, '--match', 'one'])).stdout).toBe('one\n');
+      expect((await trib(['keys', `redis://${master(0).address}/3`, '--match', 'one'])).stdout).toBe('');
+    });
+
   it('deletes exactly the matching keys although a master dies', () =>
     expectExactDeletion(() => master(2).kill()));
+
+  it('warns that keys can come back if the replica of their master is down', async () => {
+    const replica = cluster.masters.flatMap((node) => cluster.replicasOf(node))[0];
+    await replica?.kill();
+    const { text } = await runToEnd(deleteKeys({ seeds: cluster.addresses, match: '*kept*' }));
+    expect(text).toContain('is known to have the deletions');
+  });
 });

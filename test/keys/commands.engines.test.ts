@@ -43,6 +43,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
   it('prints each name on one line, and exactly in JSON', async () => {
     await set(['a\nb', 'a\\x0ab', '\xc3\xa9', '\xff']);
     expect(await lines('keys')).toEqual(['\\xc3\\xa9', '\\xff', 'a\\\\x0ab', 'a\\x0ab']);
+    for (const name of await lines('keys')) expect(await lines(`keys --match ${name}`)).toEqual([name]);
     const document = await json('keys');
     expect(document).toMatchObject({ ok: true, count: 4, mayRepeat: false });
     expect(document.keys).toContainEqual({ key: 'é', database: 0 });
@@ -154,6 +155,19 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       pace.change({ paused: false, keysPerSecond: null });
     }
     expect([left, await size()]).toEqual([19, 19]);
+  });
+
+  it('drops an unfinished deletion when another one begins', async () => {
+    await set([...numbered('shop:', 300), 'session:1', 'kept']);
+    await signalled(
+      ['delete-keys', seed, '--match', 's*', '--rate', '10', '--yes'],
+      'SIGTERM',
+      async () => (await size()) < 302,
+    );
+    await run('delete-keys --match kept --yes');
+    const left = await size();
+    await run('resume --yes');
+    expect([await size(), left > 0]).toEqual([left, true]);
   });
 
   it('obeys trib pace, and is resumed after kill -9', async () => {

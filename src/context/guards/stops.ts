@@ -14,7 +14,7 @@ export class ReplicasBehind extends TribError {
       'timeout',
       `No replica of ${formatAddress(target)} has caught up within ${Math.round(waitedMs / 100) / 10} s: ${names}.`,
       {
-        hint: 'Keys that no replica has are lost if their master fails. Continue when a replica is in sync, or add --ignore-lagging-replicas.',
+        hint: 'Writes that no replica has are lost if their master fails. Continue when a replica is in sync, or add --ignore-lagging-replicas.',
       },
     );
   }

@@ -99,6 +99,11 @@ export class TargetGuard {
     return this.#maxPendingKeys / batchesPerLimit;
   }
 
+  /** At the last check. */
+  get hasLiveReplica(): boolean {
+    return this.#replicas.length > 0;
+  }
+
   get isCheckDue(): boolean {
     return this.#nowMs - this.#checkedMs > checkEveryMs || this.#keysSinceCheck >= this.#maxPendingKeys / 2;
   }

@@ -27,7 +27,7 @@ export class DeleteKeysCommand extends TribCommand {
     const { flags, words } = await this.read(DeleteKeysCommand);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
-    const request = { ...chosenKeysOf(flags), match: flags.match ?? [], keysPerSecond: flags.rate };
+    const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };
     const runner = new Runner(session, { output, flags, question: 'Do you want to delete these keys?' });
     await runner.run(deleteKeys({ ...runner.options, ...request, seeds: cluster.seeds }));
   }

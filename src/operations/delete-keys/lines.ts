@@ -38,5 +38,10 @@ function examplesOf({ steps }: Plan): string[] {
 function endLines({ deleted, isExact, isComplete }: EventOf<'deletion-ended'>, session: Session): string[] {
   const text = `Deleted ${isExact ? '' : 'about '}${counted(deleted, 'key')}${isComplete ? '' : ' so far'}.`;
   const doubt = isExact ? '' : ' The number is not exact, because a master changed or did not answer.';
-  return [marked(isComplete ? 'done' : 'note', text + doubt, session)];
+  return [
+    marked(isComplete ? 'done' : 'note', text + doubt, session),
+    ...(isComplete
+      ? []
+      : [marked('note', 'If the rest must stay, drop this plan with trib resume --forget.', session)]),
+  ];
 }

@@ -54,15 +54,23 @@ async function measure(
   try {
     const scan = new KeyScan(data, chosen, context);
     const examples: string[] = [];
+    const byDatabase: number[] = [];
     let [keys, bytes] = [0, 0];
     for await (const sized of scan.batches((names) => sizesOf(data, names))) {
       for (const key of sized) {
+        byDatabase[key.db] = (byDatabase[key.db] ?? 0) + 1;
         bytes += key.bytes ?? Number.NaN;
         // Each key has the same chance to be an example.
         const place = ++keys <= maxExamples ? keys - 1 : context.random.below(keys);
-        if (place < maxExamples) examples[place] = nameOfKey(key);
+        if (place < maxExamples)
+          examples[place] = nameOfKey({ ...key, key: key.key.replaceAll('\\', '\\\\') });
       }
     }
+    const places = byDatabase.flatMap((count, db) => `${count} in database ${db}`);
+    if (places.length > 1)
+      context.emit(
+        warning(`Keys of several databases match: ${places.join(', ')}. To choose one, add --database.`),
+      );
     if (scan.mayRepeat) context.emit(warning(mayRepeatWarning));
     return { keys, bytes: Number.isNaN(bytes) ? undefined : bytes, examples: examples.sort() };
   } finally {

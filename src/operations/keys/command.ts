@@ -49,7 +49,15 @@ export class Keys extends TribCommand {
     const cluster = await clusterOf(words, { onlyReads: true });
     const session = await this.session(flags, cluster);
     const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;
-    const request = { ...chosenKeysOf(flags), count, biggest, byPrefix, separator, depth, maxLoadPercent };
+    const request = {
+      ...chosenKeysOf(flags, words),
+      count,
+      biggest,
+      byPrefix,
+      separator,
+      depth,
+      maxLoadPercent,
+    };
     const listsNames = !count && !byPrefix && biggest === undefined;
     await showKeys(keys({ ...session.connection, ...request, seeds: cluster.seeds }), listsNames, session);
   }

@@ -1,7 +1,8 @@
 /** Flags that choose keys, for `trib keys` and `trib delete-keys`. */
 import { boolean, string } from '@oclif/core/flags';
-import type { FlagsOf } from '../../cli/flags.ts';
+import { type FlagsOf, wholeNumber } from '../../cli/flags.ts';
 import { selectionFlags } from '../../cli/selection-flags.ts';
+import { chosenDatabase } from '../../protocol/text/addresses.ts';
 import type { ChosenKeys } from './run.ts';
 
 export const filterFlags = {
@@ -9,15 +10,18 @@ export const filterFlags = {
   exclude: selectionFlags.exclude,
   type: string({ summary: 'Only the keys of this type, such as hash.', helpValue: 'TYPE' }),
   'no-ttl': boolean({ summary: 'Only the keys without a time to live.' }),
+  database: wholeNumber({
+    summary: 'Only this database; all by default.',
+    helpValue: 'N',
+    min: 0,
+    max: 2 ** 31 - 1,
+  }),
   node: string({ summary: 'Only the slots of this master.', helpValue: 'NODE' }),
 };
 
-export function chosenKeysOf({
-  match,
-  exclude,
-  type,
-  'no-ttl': noTtl,
-  node,
-}: FlagsOf<typeof filterFlags>): ChosenKeys {
-  return { match, exclude, type, noTtl, node };
+/** `words`: the arguments that name the cluster. Throws a TribError ("usage"). */
+export function chosenKeysOf(flags: FlagsOf<typeof filterFlags>, words: readonly string[]): ChosenKeys {
+  const { match, exclude, type, 'no-ttl': noTtl, node } = flags;
+  const cluster = words.length > 0 ? words : [process.env['TRIB_CLUSTER'] ?? ''];
+  return { match, exclude, type, noTtl, node, database: chosenDatabase(cluster, flags.database) };
 }

@@ -32,6 +32,7 @@ export const deleteKeysKind: StepKind<DeleteKeys> = {
     filter: v.strictObject({
       match: v.pipe(texts, v.nonEmpty('is empty')),
       exclude: v.optional(v.union([text, texts])),
+      database: v.optional(count),
       type: v.optional(text),
       noTtl: v.optional(flag),
     }),

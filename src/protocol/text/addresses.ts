@@ -183,3 +183,21 @@ function decode(text: string): string {
 function withoutSecrets(word: string): string {
   return word.replace(/^([a-z][a-z0-9+.-]*:\/\/)?.*@(?!\d+$)/is, '$1***@');
 }
+
+/** Clients take it from the path or from the parameter db. */
+export function databasesInUrl(word: string): number[] {
+  if (!word.includes('://') || !URL.canParse(word)) return [];
+  const { pathname, searchParams } = new URL(word);
+  return [pathname.replaceAll(/^\/|\/$/g, ''), ...searchParams.getAll('db')]
+    .filter((text) => /^\d+$/.test(text))
+    .map(Number);
+}
+
+/** The database that the user has named, in URLs or as `given`. Throws a TribError ("usage") if they disagree. */
+export function chosenDatabase(words: readonly string[], given: number | undefined): number | undefined {
+  const named = words.flatMap(splitAddresses).flatMap(databasesInUrl);
+  const [database, other] = new Set(given === undefined ? named : [given, ...named]);
+  if (other !== undefined)
+    throw new TribError('usage', `The databases ${database} and ${other} are both named: choose one.`);
+  return database;
+}

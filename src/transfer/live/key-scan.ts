@@ -35,7 +35,7 @@ export class KeyScan {
     this.#filter = filter;
     this.#context = context;
     this.#reportedMs = context.clock.monotonicMs();
-    const [scope, wanted] = [new Scope(filter), SlotSet.fromRanges(inSlots)];
+    const [scope, wanted] = [new Scope(filter, withBytes), SlotSet.fromRanges(inSlots)];
     const shares = data.shards
       .map((shard) => ({
         shard,
@@ -45,7 +45,7 @@ export class KeyScan {
     this.#total = scope.countIn(shares.map(({ shard }) => shard));
     this.#listers = shares.slice(0, mastersAtOnce).map((_, lane) => {
       const ofLane = shares.flatMap(({ own }, index) => (index % mastersAtOnce === lane ? own : []));
-      return new KeyLister(data, scope, new SlotSet(ofLane), filter.type);
+      return new KeyLister(data, scope, new SlotSet(ofLane), filter);
     });
     data.beforeBatch = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
   }
@@ -105,5 +105,12 @@ export class KeyScan {
   }
 }
 
+/** Reads \xNN as that byte, so that a printed name can be used in a pattern. */
+function withBytes(pattern: string): string {
+  return pattern.replace(/\\(?:x([\da-fA-F]{2})|.)/gs, (escaped, hex) =>
+    hex === undefined ? escaped : `\\${String.fromCharCode(Number.parseInt(hex, 16))}`,
+  );
+}
+
 export const mayRepeatWarning =
-  'Slots moved or failed over during the scan, so some keys may have been listed or counted twice.';
+  'Slots were open, moved or failed over during the scan, so some keys may have been listed or counted twice.';

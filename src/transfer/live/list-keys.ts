@@ -3,6 +3,7 @@
  * moved or failed over meanwhile are scanned again.
  */
 import { ConnectionLost, ReplyError, refusal } from '../../client/command.ts';
+import type { KeyFilter } from '../../core/key-filter.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
@@ -33,15 +34,20 @@ export class KeyLister {
   #scans: Scan[] = [];
   #surveys = 0;
   #surveyedMs = 0;
-  readonly #type: string | undefined;
+  readonly #only: Pick<KeyFilter, 'type' | 'database'>;
   /** About how many keys the servers have looked at. */
   scanned = 0;
   /** True once a slot is scanned again, or on two nodes. */
   mayRepeat = false;
 
   /** `type` needs Redis 6.0. */
-  constructor(data: DataSet, scope: Scope, slots = SlotSet.fromRanges(allSlots), type?: string) {
-    this.#type = type;
+  constructor(
+    data: DataSet,
+    scope: Scope,
+    slots = SlotSet.fromRanges(allSlots),
+    only: Pick<KeyFilter, 'type' | 'database'> = {},
+  ) {
+    this.#only = only;
     this.#data = data;
     this.#scope = scope;
     this.#slots = slots;
@@ -81,9 +87,12 @@ export class KeyLister {
     const hasOpen = shards.some(({ importing }) => importing.some((slot) => this.#slots.has(slot)));
     this.mayRepeat ||= hasOpen || (this.#surveys > 0 && this.#slots.size > 0);
     this.#surveys = surveys;
+    const wanted = databases.filter(
+      (db) => this.#scope.hasDatabase(db) && db === (this.#only.database ?? db),
+    );
     const scansOf = (shard: Shard, held: Iterable<number>): Scan[] => {
       const slots = new SlotSet([...held].filter((slot) => this.#slots.has(slot)));
-      const scanned = slots.size === 0 ? [] : databases.filter((db) => this.#scope.hasDatabase(db));
+      const scanned = slots.size === 0 ? [] : wanted;
       return scanned.map((db) => ({ shard, db, slots, cursor: '0' }));
     };
     // The keys of an open slot move from its owner to the importing node, so that one comes last.
@@ -101,8 +110,8 @@ export class KeyLister {
       scan.cursor,
       'COUNT',
       scanCount,
-      ...(match === undefined ? [] : ['MATCH', match]),
-      ...(this.#type === undefined ? [] : ['TYPE', this.#type]),
+      ...(match === undefined ? [] : ['MATCH', Buffer.from(match, 'latin1')]),
+      ...(this.#only.type === undefined ? [] : ['TYPE', this.#only.type]),
     ];
     const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     await this.#data.beforeBatch(client, ['SCAN']);

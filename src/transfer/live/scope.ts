@@ -26,20 +26,19 @@ export class Scope {
   readonly #match: readonly string[];
   readonly #exclude: readonly string[];
 
-  /** Throws a TribError ("usage"). */
-  constructor(selection: Selection) {
+  /** `translate` gets each pattern in latin1. Throws a TribError ("usage"). */
+  constructor(selection: Selection, translate = (pattern: string) => pattern) {
     this.selection = normalSelection(selection);
     const { match = [], exclude = [] } = this.selection;
-    this.#match = match.map(latin1Of);
-    this.#exclude = exclude.map(latin1Of);
+    this.#match = match.map(latin1Of).map(translate);
+    this.#exclude = exclude.map(latin1Of).map(translate);
     this.hasPatterns = match.length + exclude.length > 0;
     this.prefixes = prefixesOf(this.#match);
   }
 
-  /** For SCAN, which takes one pattern. Its keys still have to pass `hasKey`. */
+  /** In latin1, for SCAN, which takes one pattern. Its keys still have to pass `hasKey`. */
   get scanPattern(): string | undefined {
-    const { match } = this.selection;
-    return match?.length === 1 ? match[0] : undefined;
+    return this.#match.length === 1 ? this.#match[0] : undefined;
   }
 
   /** Such as "keys of database 2 that match a:* or b:*", without an article. The database is that of the source. */
