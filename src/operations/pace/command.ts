@@ -84,7 +84,7 @@ function linesOf(job: PacedJob): string[] {
   const total = keys.total === null ? '' : ` of ${keys.total}`;
   return [
     `${describeJob(job, Date.now())}\n`,
-    `  ${keys.done}${total} keys moved, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
+    `  ${keys.done}${total} keys ${job.operation === 'delete-keys' ? 'deleted' : 'moved'}, ${keysPerSecond} a second. ${paceText(limits)}.\n`,
     ...(givesWayOn.length === 0 || limits.paused
       ? []
       : [`  It gives way to the clients of ${givesWayOn.map(formatAddress).join(', ')}.\n`]),
