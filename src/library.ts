@@ -3,10 +3,12 @@
 import { tlsSettings } from './client/tls.ts';
 import type { TribEvent } from './context/events.ts';
 import type { SeededOptions } from './context/options.ts';
+import { aclDiff as runAclDiff, aclSync as runAclSync } from './operations/acl/run.ts';
 import { addNode as runAddNode } from './operations/add-node/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
 import { call as runCall } from './operations/call/run.ts';
 import { check as runCheck, surveyCluster as runSurveyCluster } from './operations/check/run.ts';
+import { configDiff as runConfigDiff, configSet as runConfigSet } from './operations/config/run.ts';
 import { delNode as runDelNode } from './operations/del-node/run.ts';
 import { drain as runDrain } from './operations/drain/run.ts';
 import { exportLayout as runExportLayout } from './operations/export/run.ts';
@@ -57,10 +59,14 @@ function withSeeds<Options extends SeededOptions>(
   };
 }
 
+export const aclDiff = withSeeds(runAclDiff);
+export const aclSync = withSeeds(runAclSync);
 export const addNode = withSeeds(runAddNode);
 export const backup = withSeeds(runBackup);
 export const call = withSeeds(runCall);
 export const check = withSeeds(runCheck);
+export const configDiff = withSeeds(runConfigDiff);
+export const configSet = withSeeds(runConfigSet);
 export const surveyCluster = withSeeds(runSurveyCluster);
 export const delNode = withSeeds(runDelNode);
 export const drain = withSeeds(runDrain);

@@ -25,7 +25,7 @@ export interface Sides {
 const placeholder = 'HOST:PORT';
 const withoutCluster = ['up', 'down', 'status', 'help', 'profile'];
 /** The cluster is their second argument. */
-const clusterSecond = ['add-node', 'restore', 'apply', 'diff'];
+const clusterSecond = ['add-node', 'restore', 'apply', 'diff', 'config', 'acl'];
 
 /** Returns other text than a command line of core/advice.ts unchanged. */
 export function commandWithAccess(line: string, sides: Sides): string {

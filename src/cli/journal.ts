@@ -128,7 +128,10 @@ export class Journal {
       // Keep it: it restores settings that it changed on replicas.
       if (other.plan.steps.some(({ kind }) => kind === 'replica-failover')) continue;
       const bothRestart = plan.operation === 'restart' && other.plan.operation === 'restart';
-      const isReplaced = bothRestart || [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
+      const isReplaced =
+        bothRestart ||
+        setAlike(plan, other.plan) ||
+        [...slotsOfPlan(other.plan)].some((slot) => slots.has(slot));
       const steps = stepsOf(other.plan.steps, 'keep-rules');
       if (isReplaced && steps.length === 0) this.remove(other.file);
       // It may have the only record of these rules, which must stay usable when its other steps no longer fit.
@@ -151,6 +154,13 @@ export class Journal {
       return [];
     }
   }
+}
+
+/** True if the newer plan sets the users, or the same setting on all nodes of the older one. */
+function setAlike({ steps: [newer] }: Plan, { steps: [older] }: Plan): boolean {
+  if (newer?.kind === 'copy-users') return older?.kind === 'copy-users';
+  if (newer?.kind !== 'set-config' || older?.kind !== 'set-config' || newer.name !== older.name) return false;
+  return older.targets.every(({ node }) => newer.targets.some((target) => target.node.id === node.id));
 }
 
 function importAlike(...plans: readonly [Plan, Plan]): boolean {

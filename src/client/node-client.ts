@@ -39,6 +39,8 @@ export interface ClientOptions extends DialOptions {
   /** Reads do not count as use of a key for LRU and LFU, where the server allows that. */
   readonly noTouch?: boolean;
   readonly credentials: Credentials | undefined;
+  /** While the password is being changed: the new one, for nodes that refuse that of `credentials`. */
+  readonly nextPassword?: string | undefined;
   /** Takes the place of `proxy` for the source of an import, a sync or a comparison. */
   readonly sourceProxy?: SocksProxy | undefined;
   /** The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
@@ -379,6 +381,9 @@ export class NodeClient {
         },
       );
     }
+    const { nextPassword = password } = this.#options;
+    if (nextPassword !== password)
+      return this.#authenticate(connection, { username, password: nextPassword }, timeoutMs, false);
     if (mayRenew && (await credentials.renew?.(password)))
       return this.#authenticate(connection, credentials, timeoutMs, false);
     throw new TribError('auth', `${formatAddress(this.address)} refused the password (${reply.code}).`, {

@@ -30,8 +30,8 @@ export function findDrift(topology: Topology): Finding[] {
   const asked = topology.nodes.filter(({ view }) => view?.settings !== undefined);
   return [
     ...comparedSettings.flatMap((name) => differing(name, asked, seedsOf(topology))),
-    ...differingPasswords(asked),
-    ...differingUsers(topology.nodes),
+    ...differingPasswords(asked, seedsOf(topology)),
+    ...differingUsers(topology.nodes, seedsOf(topology)),
     ...mixedVersions(answeringNodes(topology)),
   ];
 }
@@ -52,7 +52,7 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
       name === 'maxmemory'
         ? 'If that is not intended, set a limit above what every node uses'
         : 'Set it everywhere',
-    command: commandLine`trib call ${seeds} config set ${name} VALUE`,
+    command: commandLine`trib config set ${seeds} ${name} VALUE`,
   };
   return [
     {
@@ -62,14 +62,24 @@ function differing(name: string, nodes: readonly ClusterNode[], seeds: string): 
   ];
 }
 
-function differingPasswords(nodes: readonly ClusterNode[]): Finding[] {
+function differingPasswords(nodes: readonly ClusterNode[], seeds: string): Finding[] {
+  const setting = (name: string): Remedy[] => [
+    {
+      action: 'inspect',
+      text: 'Set it everywhere; trib asks for the password',
+      command: commandLine`trib config set ${seeds} ${name}`,
+    },
+  ];
   const found: Finding[] = [];
   const passwords = grouped(nodes, ({ view }) => view?.settings?.get('requirepass'));
   if (passwords.size > 1) {
     const [first = []] = passwords.values();
     const others = nodes.filter((node) => !first.includes(node));
     const names = namesOf(others);
-    found.push(drift(`Setting requirepass of ${names} is not that of ${namesOf(first)}.`, nodes));
+    found.push({
+      ...drift(`Setting requirepass of ${names} is not that of ${namesOf(first)}.`, nodes),
+      remedies: setting('requirepass'),
+    });
   }
   // Replicas that authenticate as a separate user (masteruser) may use another password.
   const cannotFollow = nodes.filter(({ view }) => {
@@ -82,18 +92,20 @@ function differingPasswords(nodes: readonly ClusterNode[]): Finding[] {
     );
   });
   if (cannotFollow.length > 0) {
-    found.push(
-      drift(
+    found.push({
+      ...drift(
         `Setting masterauth of ${namesOf(cannotFollow)} is not the password of the nodes: they cannot replicate from a new master after a failover.`,
         cannotFollow,
       ),
-    );
+      // masterauth follows requirepass, and no single one suits different passwords.
+      remedies: setting(passwords.size > 1 ? 'requirepass' : 'masterauth'),
+    });
   }
   return found;
 }
 
 /** Compares each user with its definition on the first node that has it enabled. */
-function differingUsers(all: readonly ClusterNode[]): Finding[] {
+function differingUsers(all: readonly ClusterNode[], seeds: string): Finding[] {
   const kinds = [
     ...grouped(
       all,
@@ -101,7 +113,16 @@ function differingUsers(all: readonly ClusterNode[]): Finding[] {
     ).values(),
   ];
   const remedies: Remedy[] = [
-    { action: 'inspect', text: 'Give every node the same users: ACL SETUSER is not replicated' },
+    {
+      action: 'inspect',
+      text: 'ACL SETUSER is not replicated. Compare the users',
+      command: commandLine`trib acl diff ${seeds}`,
+    },
+    {
+      action: 'inspect',
+      text: 'Copy them from the node where they are right',
+      command: commandLine`trib acl sync ${seeds} --from NODE`,
+    },
   ];
   const compared = new Set<string>();
   return kinds.flatMap((models) => {

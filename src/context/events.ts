@@ -5,6 +5,7 @@
 
 import type { Finding } from '../cluster/finding.ts';
 import type { Layout } from '../cluster/layout.ts';
+import type { SettingDifference, SetupComparison, UserDifference } from '../cluster/setup-diff.ts';
 import type { SlotReport } from '../cluster/slot-report.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { BackupManifest } from '../plan/backup-manifest.ts';
@@ -226,6 +227,10 @@ export type TribEvent =
   | { readonly type: 'key-located'; readonly location: KeyLocation }
   /** A cluster was compared with a topology file. */
   | ({ readonly type: 'compared' } & Comparison)
+  /** The settings of the nodes were compared. */
+  | ({ readonly type: 'settings-compared' } & SetupComparison<SettingDifference>)
+  /** The ACL users of the nodes were compared. */
+  | ({ readonly type: 'users-compared' } & SetupComparison<UserDifference>)
   /** The keys were counted after the plan had ended, however it ended. */
   | ({ readonly type: 'accounted' } & Account)
   | Finished;
@@ -237,6 +242,8 @@ export interface Finished {
     | Plan['operation']
     | 'check'
     | 'call'
+    | 'config-diff'
+    | 'acl-diff'
     | 'diff'
     | 'export'
     | 'locate'

@@ -28,6 +28,8 @@ export interface OperationOptions extends SafetyOptions, RestartMeans {
   readonly signal?: AbortSignal | undefined;
   /** Run a plan that discards keys which no remaining node would have. A saved plan does not keep this. */
   readonly allowDataLoss?: boolean | undefined;
+  /** For a plan that changes a secret setting: the new value, which no plan contains. */
+  readonly secretValue?: string | undefined;
   /** Stop after the plan. */
   readonly dryRun?: boolean;
   /** Called with the plan before any change; without it the plan is approved. */

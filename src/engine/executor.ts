@@ -226,6 +226,10 @@ const runners: { readonly [Kind in Step['kind']]: Runner<StepOf<Kind>> } = {
   'restore-files': restoreFiles,
   'import-keys': importKeys,
   // Loaded on demand, since every other plan would pay for them at its start.
+  'set-config': async (step, context) =>
+    (await import('../steps/setup/set-config.ts')).setConfig(step, context),
+  'copy-users': async (step, context) =>
+    (await import('../steps/setup/copy-users.ts')).copyUsers(step, context),
   'sync-keys': async (step, context) => (await import('../steps/sync-keys/run.ts')).syncKeys(step, context),
   'keep-rules': async (step, context) => (await import('../steps/keep-rules.ts')).keepRules(step, context),
 };

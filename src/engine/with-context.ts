@@ -113,7 +113,7 @@ function openContext<Options extends OperationOptions>(
 }
 
 /** A spread alone leaves out the methods and getters of a class, and a plan would then run unasked or unsaved. */
-function membersOf<Options extends object>(options: Options): Options {
+export function membersOf<Options extends object>(options: Options): Options {
   const members = { ...options };
   let holder: object | null = options;
   for (; holder !== null && holder !== Object.prototype; holder = Reflect.getPrototypeOf(holder)) {

@@ -1,11 +1,13 @@
 /** The commands of trib by name. Each is loaded only when it is run. */
 export const commands = {
+  acl: async () => (await import('./acl/command.ts')).AclCommand,
   'add-node': async () => (await import('./add-node/command.ts')).AddNode,
   apply: async () => (await import('./apply/command.ts')).Apply,
   backup: async () => (await import('./backup/command.ts')).Backup,
   call: async () => (await import('./call/command.ts')).Call,
   check: async () => (await import('./check/command.ts')).Check,
   completion: async () => (await import('./completion/command.ts')).Completion,
+  config: async () => (await import('./config/command.ts')).ConfigCommand,
   create: async () => (await import('./create/command.ts')).Create,
   'del-node': async () => (await import('./del-node/command.ts')).DelNode,
   diff: async () => (await import('./diff/command.ts')).Diff,

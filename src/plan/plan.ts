@@ -94,6 +94,8 @@ export const planOperations = [
   'failover',
   'restart',
   'set-timeout',
+  'config-set',
+  'acl-sync',
   'fix',
   'restore',
   'import',

@@ -29,6 +29,8 @@ const argumentCounts: Readonly<Record<string, number>> = {
   'cluster|getslotmigrations': 0,
   'cluster|bumpepoch': 0,
   'config|set': 2,
+  'config|rewrite': 0,
+  'acl|save': 0,
   'client|unpause': 0,
   dbsize: 0,
   replicaof: 2,
@@ -36,7 +38,16 @@ const argumentCounts: Readonly<Record<string, number>> = {
   eval: 2,
 };
 /** These have no invalid form. The others are queued after MULTI, in a transaction that is never executed. */
-const queued = ['multi', 'cluster|bumpepoch', 'client|unpause', 'unlink'];
+const queued = [
+  'multi',
+  'cluster|bumpepoch',
+  'client|unpause',
+  'unlink',
+  'config|rewrite',
+  'acl|save',
+  'acl|setuser',
+  'acl|deluser',
+];
 
 function probeOf(command: string, key: string | Buffer = invalid): Command {
   if (command === 'migrate') return ['MIGRATE', invalid, 0, key, invalid, invalid];

@@ -122,7 +122,7 @@ function withoutCounters(node: ClusterNode, needed: keyof SlotLoad, missing: NoC
     'failed',
     `${name} does not count the ${needed === 'cpu' ? 'load' : 'traffic'} of its slots.`,
     {
-      hint: `To enable the counters on all nodes: ${advice`trib call ${name} config set cluster-slot-stats-enabled ${value}`}`,
+      hint: `To enable the counters on all nodes: ${advice`trib config set ${name} cluster-slot-stats-enabled ${value}`}`,
     },
   );
 }

@@ -81,6 +81,8 @@ function fieldsOf(event: TribEvent): object {
       };
     case 'keys-settled':
       return { keys: withoutType(event) };
+    case 'settings-compared':
+    case 'users-compared':
     case 'synced':
     case 'verified':
       return withoutType(event);

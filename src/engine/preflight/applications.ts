@@ -1,6 +1,7 @@
 /** Checks that applications find their functions and ACL users where their keys go. Pure. */
 import { compareUsers } from '../../cluster/acl-users.ts';
 import { nodeById } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { type Plan, refTo, type Step } from '../../plan/plan.ts';
 import { brandedVersion } from '../../protocol/text/server-replies.ts';
@@ -96,7 +97,10 @@ function judgeUsers({ source, target }: ServerFlow): Objection[] {
       ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
       : []),
   ];
-  const remedy = `Applications may be refused on ${target.name} until you run ACL SETUSER there.`;
+  const remedy =
+    source.id === ''
+      ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
+      : `Applications may be refused on ${target.name}. If the users of ${source.name} are right, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${source.name}`}`;
   return messages.map((message) => ({ outcome: 'warning', message, remedy }));
 }
 

@@ -2,11 +2,13 @@
 
 import type { Users } from '../../cluster/acl-users.ts';
 import type { IndexGap, ModuleHost } from '../../cluster/search-indexes.ts';
+import type { Setup } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
 import type { RuleResult } from '../../plan/reports.ts';
 import type { Roles } from '../../plan/resilience.ts';
+import type { StepOf } from '../../plan/steps/kinds.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Modules } from '../../protocol/modules/loaded.ts';
@@ -24,9 +26,20 @@ export interface Facts {
   /** Whose atomic migration moves the slots; undefined if MIGRATE does. */
   readonly dialect: ServerVersion['brand'] | undefined;
   readonly outlook: Outlook;
+  readonly setups?: SetupFacts | undefined;
   readonly modules?: ModuleFacts;
   /** Replicas that change their shard, and that the plan cannot bar from elections meanwhile. */
   readonly unheld?: readonly NodeRef[];
+}
+
+/** About a plan that changes settings or users. */
+export interface SetupFacts {
+  readonly step: StepOf<'set-config' | 'copy-users'>;
+  readonly targets: readonly Setup[];
+  /** With the other nodes, if the change concerns logins. */
+  readonly all: readonly Setup[];
+  /** The new value of a password, as an ACL rule. */
+  readonly password: string;
 }
 
 export interface ModuleFacts {

@@ -17,6 +17,7 @@ import { serverOfPlan } from '../../survey/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import { askModuleFacts } from './ask-modules.ts';
 import { askServer } from './ask-server.ts';
+import { askSetupFacts } from './ask-setups.ts';
 import { chooseDialect } from './choose-engine.ts';
 import { hasRules } from './compactions.ts';
 import {
@@ -86,6 +87,7 @@ export class Inspector {
       const facts = {
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),
+        setups: await askSetupFacts(plan, topology, this.#context),
         plan,
         topology,
         options: this.#context,

@@ -9,6 +9,7 @@ import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
 import type { Facts, Rule } from './facts.ts';
 import { indexesRule } from './indexes.ts';
+import { loginsRule } from './logins.ts';
 import { replicaModulesRule, unknownModulesRule } from './modules.ts';
 import { readableRule } from './readable.ts';
 import { largeKeysRule } from './request-size.ts';
@@ -16,6 +17,7 @@ import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
+import { savedRule, settingRule } from './settings.ts';
 
 const rules: readonly Rule[] = [
   rightsRule,
@@ -32,6 +34,9 @@ const rules: readonly Rule[] = [
   usersRule,
   replicasRule,
   masterauthRule,
+  settingRule,
+  loginsRule,
+  savedRule,
   resilienceRule,
   connectionsRule,
 ];

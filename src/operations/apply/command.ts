@@ -27,6 +27,7 @@ import type { Plan } from '../../plan/plan.ts';
 import { parsePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
+import { askSecret } from '../config/ask-secret.ts';
 import { endingEarlierSyncs } from '../import/earlier-syncs.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { parseTopologyFile } from '../topology/file.ts';
@@ -149,5 +150,7 @@ export async function applyPlan(
     flags,
     question: 'Do you want to run this plan?',
   });
-  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...runner.options, ...means, plan, seeds }))));
+  const secret = stepsOf(plan.steps, 'set-config').find(({ value }) => value === undefined);
+  const options = { ...runner.options, ...means, secretValue: secret && (await askSecret(secret.name)) };
+  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...options, plan, seeds }))));
 }

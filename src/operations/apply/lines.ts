@@ -10,7 +10,9 @@ import { countMovedSlots } from '../../plan/slots-of-plan.ts';
 import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 
 const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
+  'acl-sync': () => import('../acl/lines.ts'),
   'add-node': () => import('../add-node/lines.ts'),
+  'config-set': () => import('../config/lines.ts'),
   create: () => import('../create/lines.ts'),
   'del-node': () => import('../del-node/lines.ts'),
   drain: () => import('../drain/lines.ts'),
@@ -30,7 +32,7 @@ const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
 export async function outputOf(whole: Plan): Promise<Output> {
   const { output } = await outputs[whole.operation]();
   // Its lines depend only on the plan.
-  if (whole.operation === 'restart') return output;
+  if (['restart', 'config-set', 'acl-sync'].includes(whole.operation)) return output;
   const { terminal, countsMoves = false, stop } = output;
   const ofWhole = terminal?.preview;
   // The preview of the operation describes the cluster before the first move.

@@ -13,14 +13,15 @@ import { successionNote } from '../../engine/master-tracker.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { type WaitForNodesOptions, waitForNodes } from '../../engine/wait-for-nodes.ts';
-import { withContext } from '../../engine/with-context.ts';
+import { membersOf, withContext } from '../../engine/with-context.ts';
 import { nodesInPlan, remedyFor, whyStale } from '../../plan/assess.ts';
 import { followFailovers, successionsIn, withSuccessions } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { relocate } from '../../plan/relocate.ts';
-import { kindOf, outsidersOf } from '../../plan/steps/kinds.ts';
+import { kindOf, outsidersOf, stepsOf } from '../../plan/steps/kinds.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
+import { loginDuring } from '../config/next-password.ts';
 
 export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
   readonly plan: Plan;
@@ -30,7 +31,8 @@ export interface ApplyOptions extends OperationOptions, WaitForNodesOptions {
 
 /** Ends with a "finished" event. Throws a TribError ("unsafe") before any change if the plan is stale. */
 export function apply(options: ApplyOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* (context) {
+  const login = loginDuring(stepsOf(options.plan.steps, 'set-config')[0]?.name, options.secretValue, options);
+  return withContext({ ...membersOf(options), ...login }, async function* (context) {
     const { plan: saved, seeds = [] } = options;
     await waitForNodes(seeds.length > 0 ? seeds : nodesInPlan(saved).map(({ address }) => address), context);
     const located = await relocated(saved, seeds, context.pool);

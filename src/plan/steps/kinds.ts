@@ -7,6 +7,7 @@ import { assignSlotsKind } from './assign-slots.ts';
 import { cancelMigrationKind } from './cancel-migration.ts';
 import { announceSlotsKind, dropClaimKind, takeSlotsKind } from './claims.ts';
 import { copyFunctionsKind, copyLibrariesKind } from './copy-functions.ts';
+import { copyUsersKind } from './copy-users.ts';
 import { failoverKind, takeOverKind } from './failover.ts';
 import { forgetKind } from './forget.ts';
 import { gatherKeysKind } from './gather-keys.ts';
@@ -26,6 +27,7 @@ import { failBackKind, restartKind } from './restart.ts';
 import { loadFunctionsKind, restoreFilesKind } from './restore-files.ts';
 import { rollBackKind } from './roll-back.ts';
 import { sentinelFailoverKind } from './sentinel-failover.ts';
+import { setConfigKind } from './set-config.ts';
 import { setConfigEpochKind } from './set-config-epoch.ts';
 import { setNodeTimeoutKind } from './set-node-timeout.ts';
 import type { NodeRef, StepKind } from './step-kind.ts';
@@ -60,6 +62,8 @@ export const stepKinds = {
   reset: resetKind,
   restart: restartKind,
   'fail-back': failBackKind,
+  'set-config': setConfigKind,
+  'copy-users': copyUsersKind,
   'set-node-timeout': setNodeTimeoutKind,
   'wait-replica-sync': waitReplicaSyncKind,
   'open-slots': openSlotsKind,

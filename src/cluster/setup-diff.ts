@@ -1,0 +1,71 @@
+/** Finds the settings and users that differ between nodes. The results contain no secrets. Pure. */
+import { groupBy } from '../core/collections.ts';
+import type { UserPart } from '../protocol/text/acl-rules.ts';
+import { belongsToOneNode, canonicalValue, isSecretSetting } from '../protocol/text/directives.ts';
+import { type Setup, settingOf, userDifference } from './setup.ts';
+import { nameOfNode } from './topology.ts';
+
+export interface SettingDifference {
+  readonly name: string;
+  /** The largest first. `value` is null for a secret that is set. */
+  readonly groups: readonly { readonly value: string | null; readonly nodes: readonly string[] }[];
+}
+
+export interface UserDifference {
+  readonly name: string;
+  /** Nodes with the same definition, the largest group first. `differsIn` compares with that one. */
+  readonly groups: readonly { readonly differsIn: readonly UserPart[]; readonly nodes: readonly string[] }[];
+  readonly missingOn: readonly string[];
+}
+
+export interface SetupComparison<Difference> {
+  /** Number of nodes that were compared. */
+  readonly compared: number;
+  readonly differences: readonly Difference[];
+  readonly unknown: readonly { readonly node: string; readonly reason: string }[];
+}
+
+/** Compares each setting among the nodes whose version has it. */
+export function diffSettings(setups: readonly Setup[]): SettingDifference[] {
+  const names = namesIn(setups, 'settings').filter((name) => !belongsToOneNode(name));
+  return names.flatMap((name) => {
+    const alike = groupBy(
+      setups.filter(({ settings }) => settings.has(name)),
+      ({ settings }) => canonicalValue(name, settings.get(name)?.value.latin1Slice() ?? ''),
+    );
+    const groups = [...alike.values()].sort(largestFirst).map((group) => {
+      const value = settingOf(group[0], name) ?? '';
+      return { value: value !== '' && isSecretSetting(name) ? null : value, nodes: nodesOf(group) };
+    });
+    return groups.length > 1 ? [{ name, groups }] : [];
+  });
+}
+
+export function diffUsers(setups: readonly Setup[]): UserDifference[] {
+  return namesIn(setups, 'users').flatMap((name) => {
+    const alike: [Setup, ...Setup[]][] = [];
+    for (const setup of setups.filter(({ users }) => users.has(name))) {
+      const group = alike.find(([first]) => userDifference(name, first, setup).length === 0);
+      if (group === undefined) alike.push([setup]);
+      else group.push(setup);
+    }
+    const groups = alike.sort(largestFirst).map((group, _, [largest = group]) => ({
+      differsIn: userDifference(name, largest[0], group[0]).filter((part) => part !== 'missing'),
+      nodes: nodesOf(group),
+    }));
+    const missingOn = nodesOf(setups.filter(({ users }) => !users.has(name)));
+    return groups.length > 1 || missingOn.length > 0 ? [{ name, groups, missingOn }] : [];
+  });
+}
+
+export function namesIn(setups: readonly Setup[], part: 'settings' | 'users'): string[] {
+  return [...new Set(setups.flatMap((setup) => [...setup[part].keys()]))].sort();
+}
+
+function nodesOf(setups: readonly Setup[]): string[] {
+  return setups.map(({ node }) => nameOfNode(node));
+}
+
+function largestFirst(a: readonly Setup[], b: readonly Setup[]): number {
+  return b.length - a.length;
+}

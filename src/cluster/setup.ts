@@ -1,0 +1,46 @@
+/** Models all settings and users of a node. They include secrets, so they are never part of an event or a plan. Pure. */
+import { type Categories, differingParts, type Rules, type UserPart } from '../protocol/text/acl-rules.ts';
+import type { InfoFields } from '../protocol/text/info.ts';
+import type { ClusterNode } from './topology.ts';
+
+export interface Setup {
+  readonly node: Pick<ClusterNode, 'id' | 'address' | 'busPort'>;
+  readonly info: InfoFields;
+  /** By canonical name; `name` is one that this server knows. This and the next two are empty unless they were queried. */
+  readonly settings: ReadonlyMap<string, { readonly name: string; readonly value: Buffer }>;
+  readonly users: ReadonlyMap<string, Rules>;
+  readonly categories: Categories;
+  /** How it logs in to a master. */
+  readonly login: Login;
+}
+
+export interface Login {
+  /** "" for AUTH without a user. */
+  readonly user: string;
+  /** As an ACL rule: "#HASH" or "nopass". */
+  readonly password: string;
+}
+
+export function settingOf({ settings }: Setup, name: string): string | undefined {
+  return settings.get(name)?.value.toString();
+}
+
+/** A replica without a password sends no AUTH, whatever its masteruser is. */
+export function userOf({ user, password }: Login): string {
+  return user === '' || password === 'nopass' ? 'default' : user;
+}
+
+export function acceptsReplica(users: Setup['users'], login: Login): boolean {
+  const rules = users.get(userOf(login)) ?? [];
+  // AUTH without a user is an error on a server without a password, and a replica gives up after it.
+  const isOpen = login.user !== '' && rules.includes('nopass');
+  return rules.includes('on') && (isOpen || rules.includes(login.password));
+}
+
+/** Servers before 7.2 reword rules by their own categories, so users are the same if they are on either server. */
+export function userDifference(name: string, a: Setup, b: Setup): (UserPart | 'missing')[] {
+  const [left, right] = [a.users.get(name), b.users.get(name)];
+  if (left === undefined || right === undefined) return left === right ? [] : ['missing'];
+  const onSecond = differingParts(left, right, b.categories);
+  return differingParts(left, right, a.categories).filter((part) => onSecond.includes(part));
+}

@@ -1,0 +1,84 @@
+/** Refuses changes of settings and users that would lock out replicas or trib itself. Pure. */
+import { acceptsReplica, type Login, type Setup, userOf } from '../../cluster/setup.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { nameOfRef } from '../../plan/plan.ts';
+import { type CopyUsers, commandsFor } from '../../plan/steps/copy-users.ts';
+import type { SetConfig } from '../../plan/steps/set-config.ts';
+import { allows } from '../../protocol/text/acl-rules.ts';
+import type { Objection, Rule, SetupFacts } from './facts.ts';
+
+export const loginsRule: Rule = {
+  name: 'logins',
+  holds: 'The change locks out neither replicas nor trib.',
+  judge({ setups, topology, options }) {
+    if (setups === undefined) return undefined;
+    const { step, all } = setups;
+    if (step.kind === 'copy-users') return judgeUsers(step, all, options.credentials?.username ?? 'default');
+    return ['masterauth', 'masteruser'].includes(step.name) ? judgeLogin(step, setups, topology) : undefined;
+  },
+};
+
+/** Any node of a shard can become its master. */
+function judgeLogin(
+  step: SetConfig,
+  { all, targets, password }: SetupFacts,
+  topology: Topology,
+): Objection[] {
+  const shardOf = ({ node }: Setup): string => nodeById(topology, node.id)?.masterId ?? node.id;
+  const isUser = step.name === 'masteruser';
+  const remedy = isUser
+    ? 'If that user has another password, add --allow-downtime, and set masterauth right afterwards.'
+    : 'To change the password of the default user, set requirepass: masterauth follows it.';
+  return targets.flatMap((target): Objection[] => {
+    const login = { ...target.login, ...(isUser ? { user: step.value ?? '' } : { password }) };
+    const master = all.find((one) => shardOf(one) === shardOf(target) && !acceptsReplica(one.users, login));
+    if (master === undefined) return [];
+    const message = `${nameOfRef(master.node)} would refuse the login of a replica with this ${step.name}.`;
+    return [
+      isUser && step.downtime ? { outcome: 'warning', message } : { outcome: 'refused', message, remedy },
+    ];
+  });
+}
+
+function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Objection[] {
+  const source = all.find(({ node }) => node.id === step.source.id);
+  const from = nameOfRef(step.source);
+  const logins = [...new Map(all.map(({ login }) => [JSON.stringify(login), login])).values()];
+  const remedy = `Correct that user on ${from}, or choose another node with --from.`;
+  return step.targets.flatMap((changes) => {
+    const target = all.find(({ node }) => node.id === changes.node.id);
+    if (source === undefined || target === undefined) return [];
+    const copied = [...changes.add, ...changes.replace];
+    const changed = [...copied, ...changes.remove];
+    // trib has logged in to the source, so only the rights of its user can be wrong.
+    const lost = changed.includes(ownUser)
+      ? commandsFor(changes).filter((command) => !mayRun(source, ownUser, command))
+      : [];
+    const messages = [
+      ...copied
+        .filter((name) => !source.users.has(name))
+        .map((name) => `${from} no longer has the user ${name}.`),
+      ...lost.map(
+        (command) => `trib's own user ${ownUser} would lose +${command}, which it lacks on ${from}.`,
+      ),
+      ...logins
+        .filter((login) => changed.includes(userOf(login)) && serves(target, login) && !serves(source, login))
+        .map(
+          (login) =>
+            `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`,
+        ),
+    ];
+    return messages.map((message): Objection => ({ outcome: 'refused', message, remedy }));
+  });
+}
+
+function serves(master: Setup, login: Login): boolean {
+  return (
+    acceptsReplica(master.users, login) &&
+    ['psync', 'replconf'].every((command) => mayRun(master, userOf(login), command))
+  );
+}
+
+function mayRun({ users, categories }: Setup, user: string, command: string): boolean {
+  return allows(users.get(user) ?? [], command, categories);
+}

@@ -1,0 +1,173 @@
+/** Refuses a setting that would evict keys or stop clients, and names the nodes that will forget a change. Pure. */
+
+import { isNearLimit, memoryOf } from '../../cluster/memory.ts';
+import { type Setup, settingOf } from '../../cluster/setup.ts';
+import { homeAddressOf, namesOf, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
+import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
+import { byteCount } from '../../core/byte-count.ts';
+import { counted } from '../../core/counted.ts';
+import { nameOfRef } from '../../plan/plan.ts';
+import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
+import { isLoopback } from '../../protocol/text/addresses.ts';
+import { canonicalValue, numberIn } from '../../protocol/text/directives.ts';
+import { infoNumber } from '../../protocol/text/info.ts';
+import type { Objection, Rule } from './facts.ts';
+
+/** `effect` follows the name of the node. */
+interface Risk {
+  readonly of: 'eviction' | 'downtime';
+  readonly effect: string;
+}
+
+/** `after`: the settings of the node after the change. */
+type Check = (setup: Setup, after: (name: string) => string, topology: Topology) => Risk | false;
+
+const downtime = (effect: string): Risk => ({ of: 'downtime', effect });
+
+const limit: Check = ({ info }, after) => {
+  const { usedBytes, limitBytes, evicts } = memoryOf(info);
+  const bytes = numberIn(after('maxmemory'));
+  const effect = `uses ${byteCount(usedBytes)}, more than ${byteCount(bytes)}, and would ${evicts ? 'evict keys' : 'refuse writes'} as a master`;
+  return (
+    bytes > 0 && bytes < Math.min(usedBytes, limitBytes) && { of: evicts ? 'eviction' : 'downtime', effect }
+  );
+};
+
+const policy: Check = ({ info }, after) => {
+  const memory = memoryOf(info);
+  const reachOf = (name: string): number =>
+    ['noeviction', 'volatile', 'allkeys'].indexOf(name.replace(/-.*/, ''));
+  const [before, reach] = [reachOf(memory.policy), reachOf(after('maxmemory-policy'))];
+  if (!isNearLimit(memory) || reach === before || reach < 0) return false;
+  if (reach > before) return { of: 'eviction', effect: 'is full, and would evict keys that it keeps now' };
+  return downtime('is full, and would refuse writes when it has no key to evict');
+};
+
+const replicas: Check = ({ node }, after, topology) => {
+  const master = nodeById(topology, nodeById(topology, node.id)?.masterId ?? node.id);
+  if (master === undefined || master.slotCount === 0 || after('min-replicas-max-lag') === '0') return false;
+  const { length } = replicasOf(topology, master.id).filter(({ view }) => view?.masterLinkUp);
+  return (
+    Number(after('min-replicas-to-write')) > length &&
+    downtime(`would refuse writes as a master: its shard has ${counted(length, 'connected replica')}`)
+  );
+};
+
+const clients: Check = (setup, after, { nodes }) => {
+  const count = (name: string): number => infoNumber(setup.info, name) ?? 0;
+  // The links of the cluster bus count too.
+  const used = count('connected_clients') + count('connected_slaves') + 2 * (nodes.length - 1);
+  const most = Number(after('maxclients'));
+  return (
+    most <= used &&
+    most < Number(settingOf(setup, 'maxclients')) &&
+    downtime(`has ${counted(used, 'connection')}, and would refuse new ones`)
+  );
+};
+
+const protection: Check = (setup, after, { nodes }) => {
+  const keepsPassword = after('requirepass') === settingOf(setup, 'requirepass');
+  const isOpen = keepsPassword
+    ? setup.users.get('default')?.includes('nopass') === true
+    : after('requirepass') === '';
+  return (
+    isOpen &&
+    after('protected-mode') === 'yes' &&
+    nodes.some((node) => !isLoopback(homeAddressOf(node).host)) &&
+    downtime('would be in protected mode without a password, and refuse other hosts')
+  );
+};
+
+const snapshots: Check = ({ info }, after) =>
+  info.get('rdb_last_bgsave_status') === 'err' &&
+  after('save') !== '' &&
+  after('stop-writes-on-bgsave-error') === 'yes' &&
+  downtime('would refuse writes, because its last snapshot failed');
+
+const coverage: Check = (_, after, { nodes }) =>
+  after('cluster-require-full-coverage') === 'yes' &&
+  nodes.reduce((sum, { slotCount }) => sum + slotCount, 0) < SLOT_COUNT &&
+  downtime('would refuse clients, because some slots are unassigned');
+
+const timeout: Check = (_, after) =>
+  Number(after('cluster-node-timeout')) < 100 &&
+  downtime('would flag healthy nodes as failing: the timeout is in milliseconds');
+
+const checks: readonly (readonly [RegExp, Check])[] = [
+  [/^maxmemory$/, limit],
+  [/^maxmemory-policy$/, policy],
+  [/^min-replicas-/, replicas],
+  [/^maxclients$/, clients],
+  [/^(?:protected-mode|requirepass)$/, protection],
+  [/^(?:save|stop-writes-on-bgsave-error)$/, snapshots],
+  [/^cluster-require-full-coverage$/, coverage],
+  [/^cluster-node-timeout$/, timeout],
+  [
+    /^tls-(?:cluster|replication|auth-clients|protocols|ciphers|ciphersuites)$/,
+    () => downtime('may become unreachable for clients, other nodes and trib'),
+  ],
+];
+
+export const settingRule: Rule = {
+  name: 'setting',
+  holds: 'The new value is not known to evict keys or stop clients.',
+  judge({ setups, topology, plan }) {
+    if (setups?.step.kind !== 'set-config' || setups.step.value === undefined) return undefined;
+    const { name } = setups.step;
+    const value = canonicalValue(name, setups.step.value.toLowerCase());
+    const accepted = { eviction: plan.options.allowEviction, downtime: setups.step.downtime };
+    const [, check] = checks.find(([pattern]) => pattern.test(name)) ?? [];
+    return setups.targets.flatMap((setup): Objection[] => {
+      const before = (other: string): string => settingOf(setup, other) ?? '';
+      if (lockSettings.includes(name) && isLocked(new Map(lockSettings.map((one) => [one, before(one)]))))
+        return [lockedByCutover(setup)];
+      const risk =
+        value !== before(name).toLowerCase() &&
+        check?.(setup, (other) => (other === name ? value : before(other)), topology);
+      if (!risk) return [];
+      const message = `${nameOfRef(setup.node)} ${risk.effect}.`;
+      if (accepted[risk.of]) return [{ outcome: 'warning', message }];
+      return [
+        {
+          outcome: 'refused',
+          message,
+          remedy: `To accept that, run trib config set with --allow-${risk.of}.`,
+        },
+      ];
+    });
+  },
+};
+
+function lockedByCutover({ node }: Setup): Objection {
+  return {
+    outcome: 'refused',
+    message: `A cutover has locked ${nameOfRef(node)} with this setting.`,
+    remedy: 'Only trib sync with --release should let it accept writes again.',
+  };
+}
+
+export const savedRule: Rule = {
+  name: 'saved',
+  holds: 'Every node saves the change in a file.',
+  judge({ setups }) {
+    if (setups === undefined) return undefined;
+    const { step, targets } = setups;
+    const hasFile = ({ info }: Setup): boolean => Boolean(info.get('config_file'));
+    const unsaved = targets.filter((setup) =>
+      step.kind === 'set-config'
+        ? !(step.rewrite && hasFile(setup))
+        : step.targets.some(({ node, save }) => node.id === setup.node.id && save === 'none'),
+    );
+    const warn = (some: readonly Setup[], why: string): Objection[] => {
+      const message = `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${why}.`;
+      return some.length === 0 ? [] : [{ outcome: 'warning', message }];
+    };
+    return [
+      ...warn(unsaved.filter(hasFile), '. To save it, add --rewrite'),
+      ...warn(
+        unsaved.filter((setup) => !hasFile(setup)),
+        ': there is no configuration file',
+      ),
+    ];
+  },
+};

@@ -1,0 +1,52 @@
+/** `trib acl`: compares the ACL users of all nodes, and copies those of one node to the others. */
+import { string as argument } from '@oclif/core/args';
+import { boolean, string } from '@oclif/core/flags';
+import { TribCommand } from '../../cli/base-command.ts';
+import { planFlags } from '../../cli/flags.ts';
+import { Runner } from '../../cli/runner.ts';
+import { clusterOf } from '../../cli/seeds.ts';
+import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
+import { diffOutput, output } from './lines.ts';
+import { aclDiff, aclSync } from './run.ts';
+
+const syncFlags = {
+  from: string({ summary: 'The node whose users are right: its address or ID.', helpValue: 'NODE' }),
+  prune: boolean({ summary: 'Delete the users that this node lacks.' }),
+  rewrite: boolean({ summary: 'On nodes without an aclfile, save the users in the configuration file.' }),
+  'dry-run': planFlags['dry-run'],
+  plan: planFlags.plan,
+};
+
+export class AclCommand extends TribCommand {
+  static override summary = 'Compare the ACL users of all nodes, or copy those of one.';
+  static override description =
+    'diff lists the users that differ. It exits 1 if there are any, or if a node cannot be read.\n\nsync copies the users of one node by the hashes of their passwords, and saves them where a node has an aclfile. If a node refuses, the others get their old users back. It refuses to lock out replicas or its own user. See docs/settings.md.';
+  static override usage = 'acl diff HOST:PORT | sync HOST:PORT --from NODE';
+  static override examples = [
+    '<%= config.bin %> acl diff 127.0.0.1:7000',
+    '<%= config.bin %> acl sync 127.0.0.1:7000 --from 127.0.0.1:7001 --prune',
+  ];
+  static override args = { action: argument({ summary: 'What to do.', options: ['diff', 'sync'] }) };
+  static override flags = { ...syncFlags, yes: planFlags.yes };
+
+  override async run(): Promise<void> {
+    const {
+      flags,
+      words: [action, ...words],
+      given,
+    } = await this.read(AclCommand);
+    if (action === undefined) throw wrongWords('Missing the action: diff or sync.', AclCommand.usage);
+    if (action === 'diff') {
+      refuseFlagsOf('acl sync', syncFlags, given);
+      const cluster = await clusterOf(words, { onlyReads: true });
+      const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
+      return runner.run(aclDiff({ ...runner.options, seeds: cluster.seeds }));
+    }
+    const { from, prune, rewrite } = flags;
+    if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);
+    const cluster = await clusterOf(words, { nodes: [from] });
+    const question = 'Do you want to change these users?';
+    const runner = new Runner(await this.session(flags, cluster), { output, flags, question });
+    await runner.run(aclSync({ ...runner.options, seeds: cluster.seeds, from, prune, rewrite }));
+  }
+}

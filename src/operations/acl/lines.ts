@@ -1,0 +1,47 @@
+/** Output of `trib acl`. */
+import type { EventLines, Output } from '../../cli/views/output.ts';
+import { refusalLines, stop, verdictLines } from '../../cli/views/setup-lines.ts';
+import { nameOfRef } from '../../plan/plan.ts';
+import { type CopyUsers, describeChanges } from '../../plan/steps/copy-users.ts';
+
+const on: EventLines = {
+  'users-compared': (event, session) => [
+    ...event.differences.flatMap(({ name, groups, missingOn }) => [
+      session.paint('bold', name),
+      ...groups.map(
+        ({ differsIn, nodes }, at) =>
+          `  ${at === 0 ? 'present' : `differs in ${differsIn.join(', ')}`}: ${nodes.join(', ')}`,
+      ),
+      ...(missingOn.length > 0 ? [`  missing: ${missingOn.join(', ')}`] : []),
+    ]),
+    ...verdictLines(event, 'user', session),
+  ],
+};
+
+export const diffOutput: Output = { pipe: { on }, terminal: { on }, findings: 'hidden', isAllResult: true };
+
+export const output: Output = {
+  stop,
+  pipe: {
+    planned: ({ steps }) =>
+      (steps[0] as CopyUsers).targets.map(
+        (target) => `${nameOfRef(target.node)}: ${describeChanges(target)}`,
+      ),
+    on: refusalLines,
+    success: 'The users are copied.',
+  },
+  terminal: {
+    preview({ steps }) {
+      const { source, targets } = steps[0] as CopyUsers;
+      return {
+        heading: `Copy the ACL users of ${nameOfRef(source)}`,
+        table: [
+          { head: 'node', cells: targets.map(({ node }) => nameOfRef(node)) },
+          { head: 'changes', cells: targets.map(describeChanges) },
+        ],
+      };
+    },
+    ending: ({ ok }) => (ok ? 'Copied the users in' : undefined),
+    on: refusalLines,
+  },
+};

@@ -1,0 +1,41 @@
+/** Plans giving all nodes the ACL users of one. Pure. */
+import { type Setup, settingOf, userDifference } from '../../cluster/setup.ts';
+import type { Topology } from '../../cluster/topology.ts';
+import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
+import { commandsFor, type UserChanges } from '../../plan/steps/copy-users.ts';
+import { replicasFirst } from '../config/plan.ts';
+
+export interface UsersRequest {
+  /** Delete the users that the source lacks. */
+  readonly prune?: boolean | undefined;
+  /** Nodes without an aclfile save the users in their configuration file. */
+  readonly rewrite?: boolean | undefined;
+}
+
+/** The plan has no step if there is nothing to change or save. */
+export function planAclSync(
+  topology: Topology,
+  setups: readonly Setup[],
+  source: Setup,
+  { prune, rewrite }: UsersRequest,
+): PlainPlan {
+  const targets = replicasFirst(setups, topology).map((setup): UserChanges => {
+    const differing = [...source.users.keys()].filter(
+      (name) => userDifference(name, source, setup).length > 0,
+    );
+    const otherFile = rewrite && setup.info.get('config_file') ? 'config' : 'none';
+    return {
+      node: setup.node,
+      add: differing.filter((name) => !setup.users.has(name)),
+      replace: differing.filter((name) => setup.users.has(name)),
+      remove: prune ? [...setup.users.keys()].filter((name) => !source.users.has(name)) : [],
+      save: settingOf(setup, 'aclfile') ? 'aclfile' : otherFile,
+    };
+  });
+  const hasWork = targets.some((target) => commandsFor(target).length > 0);
+  return plainPlan(
+    'acl-sync',
+    topology.seed,
+    hasWork ? [{ kind: 'copy-users', source: source.node, targets }] : [],
+  );
+}

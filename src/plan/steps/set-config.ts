@@ -1,0 +1,51 @@
+/** Plans the step that changes one setting on several nodes, or on none. */
+import * as v from 'valibot';
+import { groupBy } from '../../core/collections.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+
+export interface SetConfig {
+  readonly kind: 'set-config';
+  /** Its canonical name. */
+  readonly name: string;
+  /** Absent for a secret, unless that is removed. */
+  readonly value?: string | undefined;
+  /** In the order of the changes. `old` is absent for a secret. */
+  readonly targets: readonly { readonly node: NodeRef; readonly old?: string | undefined }[];
+  readonly rewrite: boolean;
+  /** The operator accepts that nodes refuse writes or connections. */
+  readonly downtime: boolean;
+}
+
+export function shownValue(value: string | null | undefined): string {
+  return value === '' ? '""' : (value ?? '(secret)');
+}
+
+const nodesOf = ({ targets }: Pick<SetConfig, 'targets'>): NodeRef[] => targets.map(({ node }) => node);
+
+export const setConfigKind: StepKind<SetConfig> = {
+  schema: ({ text, node, flag }) => ({
+    name: text,
+    value: v.optional(text),
+    targets: v.array(v.object({ node, old: v.optional(text) })),
+    rewrite: flag,
+    downtime: flag,
+  }),
+  describe({ name, value, targets: all }) {
+    const groups = [...groupBy(all, ({ old }) => old)].map(([old, targets]) => {
+      const names = nodesOf({ targets }).map(nameOfRef).join(', ');
+      return old === undefined ? names : `${names} (was ${shownValue(old)})`;
+    });
+    return `set ${name} to ${shownValue(value)} on ${groups.join(' and ')}`;
+  },
+  needs: nodesOf,
+  whyNot: none,
+  rights: (step) => on(nodesOf(step), 'config|set', ...(step.rewrite ? ['config|rewrite'] : [])),
+  routes: none,
+  // No claim: a running move may need a larger maxmemory or buffer.
+  changes: none,
+  discards: none,
+  predict: none,
+  isDone: notShown,
+  runs: 'alone',
+  pacing: 'none',
+};

@@ -1,0 +1,85 @@
+/** Changes settings or users on several nodes, undoes all changes if one fails, and saves them otherwise. */
+import { type Command, ReplyError, refusal } from '../../client/command.ts';
+import type { Peer } from '../../client/peer.ts';
+import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
+import { TribError } from '../../core/errors.ts';
+
+export interface Change {
+  readonly node: Peer;
+  /** This and `undo` have the same effect if they are repeated. */
+  readonly command: Command;
+  readonly undo: readonly Command[];
+  /** An earlier run has made it. */
+  readonly isMade?: boolean;
+}
+
+/**
+ * Returns false if a node has failed and all changes are undone: the plan is over, and has failed. Throws a TribError if
+ * some could not be undone. An interruption does not stop it, since the nodes would then differ.
+ */
+export async function changeAllOrNone(changes: readonly Change[], context: Context): Promise<boolean> {
+  const made = changes.filter(({ isMade }) => isMade);
+  for (const change of changes.filter(({ isMade }) => !isMade)) {
+    const failure = await send(change.node, [change.command], context);
+    // A command without a reply may have been executed.
+    if (failure?.isRefusal !== true) made.push(change);
+    if (failure === undefined) continue;
+    await undoAll(made, change.node, failure.reason, context);
+    return false;
+  }
+  return true;
+}
+
+/** Reports the failure of `culprit`. Throws a TribError if a change remains. */
+export async function undoAll(
+  made: readonly Change[],
+  culprit: Peer,
+  reason: string,
+  context: Context,
+): Promise<void> {
+  const left = new Set<string>();
+  for (const { node, undo } of made.toReversed()) {
+    const failure = await send(node, undo, context);
+    if (failure !== undefined) left.add(`Not undone: ${failure.reason}`);
+  }
+  if (left.size > 0)
+    throw new TribError('failed', [reason, ...left].join('\n'), {
+      hint: 'The other nodes are as they were.',
+    });
+  context.emit({ type: 'replied', node: culprit.address, ok: false, reply: reason });
+  context.emit(
+    warning(made.length === 0 ? 'Nothing was changed.' : 'The changes before this one were undone.'),
+  );
+}
+
+/** Tries every node, then throws a TribError if one has failed. */
+export async function saveAll(
+  saves: readonly Pick<Change, 'node' | 'command'>[],
+  context: Context,
+): Promise<void> {
+  const failures = await Promise.all(saves.map(({ node, command }) => send(node, [command], context)));
+  const reasons = failures.flatMap((failure) => failure?.reason ?? []);
+  if (reasons.length === 0) return;
+  throw new TribError('failed', reasons.join('\n'), {
+    hint: 'The change is in effect, but a node that could not save it will forget it at a restart.',
+  });
+}
+
+async function send(node: Peer, commands: readonly Command[], { pool, secretValue }: Context) {
+  try {
+    const replies = await pool.at(node).pipeline(commands, { repeatable: true });
+    const error = replies.find((reply) => reply instanceof ReplyError);
+    if (error === undefined) return undefined;
+    // Servers repeat the argument that they refuse.
+    const text = error.message.replace(/[0-9a-f]{64}/g, '***');
+    const masked = new ReplyError(secretValue ? text.replaceAll(secretValue, '***') : text);
+    return {
+      isRefusal: true,
+      reason: refusal(node.address, commands[replies.indexOf(error)] ?? [], masked).message,
+    };
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    return { isRefusal: false, reason: error.message };
+  }
+}

@@ -1,0 +1,119 @@
+/** Queries all settings and ACL users of nodes. */
+import { createHash } from 'node:crypto';
+import type { Command, Reply } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
+import type { ClientPool } from '../client/pool.ts';
+import type { Setup } from '../cluster/setup.ts';
+import { type ClusterNode, nameOfNode } from '../cluster/topology.ts';
+import { TribError } from '../core/errors.ts';
+import { refTo } from '../plan/plan.ts';
+import { type Categories, parseUser } from '../protocol/text/acl-rules.ts';
+import { byAddress } from '../protocol/text/addresses.ts';
+import { canonicalName } from '../protocol/text/directives.ts';
+import { parseInfo } from '../protocol/text/info.ts';
+import { versionOf } from '../protocol/text/server-replies.ts';
+
+export interface SetupParts {
+  /** Patterns for CONFIG GET. */
+  readonly settings?: readonly string[];
+  readonly users?: boolean;
+  readonly categories?: boolean;
+}
+
+export const partsForUsers: SetupParts = { settings: ['master*', 'aclfile'], users: true, categories: true };
+
+/** What the change of a setting depends on. A pattern does not match hidden settings. */
+export function partsForSetting(name: string): SetupParts {
+  const users = ['requirepass', 'masterauth', 'masteruser', 'protected-mode'].includes(name);
+  return { settings: ['*', name], users };
+}
+
+/** A password as an ACL rule. */
+export function passwordRule(password: string | Buffer = ''): string {
+  return password.length === 0 ? 'nopass' : `#${createHash('sha256').update(password).digest('hex')}`;
+}
+
+/** Throws a TribError if the node refuses a query or does not answer. */
+export async function askSetup(pool: ClientPool, node: Setup['node'], parts: SetupParts): Promise<Setup> {
+  const client = pool.at(node);
+  const info = parseInfo(String(await client.callOrFail(['INFO'], { repeatable: true })));
+  const words = (
+    await askLists(
+      client,
+      (parts.settings ?? []).map((name) => ['CONFIG', 'GET', name]),
+    )
+  ).flat();
+  const settings = new Map<string, { name: string; value: Buffer }>();
+  for (let at = 0; at < words.length; at += 2) {
+    const name = String(words[at]);
+    settings.set(canonicalName(name), { name, value: words[at + 1] as Buffer });
+  }
+  const [lines = []] = parts.users ? await askLists(client, [['ACL', 'LIST']]) : [];
+  return {
+    node,
+    info,
+    settings,
+    users: new Map(lines.map((line) => parseUser(line, versionOf(info)))),
+    categories: parts.categories ? await askCategories(client) : new Map(),
+    login: {
+      user: String(settings.get('masteruser')?.value ?? ''),
+      password: passwordRule(settings.get('masterauth')?.value),
+    },
+  };
+}
+
+async function askCategories(client: NodeClient): Promise<Categories> {
+  const [names = []] = await askLists(client, [['ACL', 'CAT']]);
+  const lists = await askLists(
+    client,
+    names.map((name) => ['ACL', 'CAT', name]),
+  );
+  return new Map(
+    names.map((name, at) => [`@${name}`, new Set(lists[at]?.map((one) => String(one).toLowerCase()))]),
+  );
+}
+
+async function askLists(client: NodeClient, commands: readonly Command[]): Promise<Buffer[][]> {
+  const bytesOf = (item: Reply): Buffer => (Buffer.isBuffer(item) ? item : Buffer.alloc(0));
+  const replies = await client.callAllOrFail(commands, { repeatable: true });
+  return replies.map((reply) => (Array.isArray(reply) ? reply.map(bytesOf) : []));
+}
+
+/** In the order of the addresses. `isDenied`: a node lacks only because of the login or the rights. */
+export async function surveySetups(pool: ClientPool, nodes: readonly ClusterNode[], parts: SetupParts) {
+  let isDenied = nodes.some(({ refusal }) => refusal === 'denied');
+  const ask = async (node: ClusterNode): Promise<Setup | { node: string; reason: string }> => {
+    if (node.view === undefined)
+      return { node: nameOfNode(node), reason: node.silence ?? 'It does not answer.' };
+    try {
+      return await askSetup(pool, refTo(node), parts);
+    } catch (error) {
+      if (!(error instanceof TribError)) throw error;
+      isDenied ||= error.code === 'auth';
+      return { node: nameOfNode(node), reason: error.message };
+    }
+  };
+  const answers = await Promise.all(nodes.toSorted(byAddress).map(ask));
+  return {
+    setups: answers.filter((answer) => 'info' in answer),
+    unknown: answers.filter((answer) => 'reason' in answer),
+    isDenied,
+  };
+}
+
+/** For a change. Throws a TribError ("unsafe", "auth") unless every node answers. */
+export async function requireSetups(
+  pool: ClientPool,
+  nodes: readonly ClusterNode[],
+  parts: SetupParts,
+): Promise<Setup[]> {
+  const { setups, unknown, isDenied } = await surveySetups(pool, nodes, parts);
+  if (unknown.length === 0) return setups;
+  const lines = unknown.map(({ node, reason }) => `Cannot read ${node}: ${reason}`);
+  const remedy = isDenied
+    ? 'Check the password and the rights of the user there.'
+    : 'Every node must answer, or the nodes would differ afterwards.';
+  throw new TribError(isDenied ? 'auth' : 'unsafe', lines.join('\n'), {
+    hint: `Nothing was changed. ${remedy}`,
+  });
+}
