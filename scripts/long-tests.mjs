@@ -80,6 +80,11 @@ const searches = {
     does: 'lets redis-cli move slots round three masters while trib moves them back, and looks for every key',
     args: '[ROUNDS [SLOTS [LOOPS]]]',
   },
+  settings: {
+    does: 'kills trib config set after each command, also in a rollback and a change of the password, and finishes it',
+    env: { TRIB_CRASH_POINTS: 'all' },
+    vitest: ['test/operations/settings/kills.'],
+  },
   sim: {
     does: 'runs simulated clusters and Sentinels through failures',
     args: '[RUNS [SEED [bus|sentinel]]]',

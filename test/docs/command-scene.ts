@@ -28,6 +28,8 @@ function startServer(port: number, directives = ''): Job {
 export const commandScene: Scene = {
   engine: 'valkey-9',
   steps: {
+    'trib acl diff 127.0.0.1:7000': withReplicas,
+    'trib config diff 127.0.0.1:7000': withReplicas,
     'trib add-node 127.0.0.1:7006 127.0.0.1:7000': withReplicas,
     'trib add-node 127.0.0.1:7007 127.0.0.1:7000 --replica --master-id 8f30': {
       fresh: ['127.0.0.1:7007'],

@@ -100,6 +100,11 @@ export const scenes: Readonly<Record<string, Scene>> = {
     },
   },
 
+  'docs/settings.md': {
+    steps: {
+      'trib config diff 127.0.0.1:7000': { before: [createCluster(addresses('127.0.0.1', 3, 7000))] },
+    },
+  },
   'docs/moving-slots.md': {
     // The only server here that measures the load of slots.
     engine: 'valkey-9',

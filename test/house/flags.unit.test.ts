@@ -48,10 +48,12 @@ const plan: Plan = {
 
 /** Command lines of each command; by default an address. A flag must matter in one of them. */
 const lines: Readonly<Record<string, readonly string[]>> = {
+  acl: ['sync a:1 --from b:2'],
   'add-node': ['a:1 b:2'],
   apply: [`${planFile} --exec true`, `${planFile}`, `${layoutFile}`],
   backup: ['a:1 dir'],
   call: ['a:1 ping'],
+  config: ['set a:1 hz 20'],
   create: ['a:1 a:2 a:3'],
   'del-node': ['a:1 b:2'],
   diff: [`${layoutFile}`],

@@ -108,7 +108,7 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
       const refused = await trib(['rebalance', first, '--by', 'cpu']);
       expect(refused.code).toBe(1);
       expect(refused.stderr).toMatch(/^127\.0\.0\.1:\d+ does not count the load of its slots\.$/m);
-      expect(refused.stderr).toContain('config set cluster-slot-stats-enabled yes');
+      expect(refused.stderr).toMatch(/trib config set \S+ cluster-slot-stats-enabled yes/);
     });
   });
 });

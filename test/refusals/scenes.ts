@@ -367,6 +367,26 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       },
     );
   },
+  async 'config set'(onEnd) {
+    const { scene, seeds, cluster } = await startShards(onEnd);
+    return scene(
+      (options) => trib.configSet({ ...options, seeds, name: 'hz', value: '20' }),
+      async () => {
+        for (const node of cluster.nodes) expect(await settingOf(node, 'hz')).toBe('20');
+      },
+    );
+  },
+  async 'acl sync'(onEnd) {
+    const { scene, seeds, cluster, small, large } = await startShards(onEnd);
+    await small.call('ACL', 'SETUSER', 'app', 'on', '>secret');
+    await large.call('ACL', 'SETUSER', 'former');
+    return scene(
+      (options) => trib.aclSync({ ...options, seeds, from: small.id, prune: true }),
+      async () => {
+        for (const node of cluster.nodes) expect(await node.call('ACL', 'USERS')).toEqual(['app', 'default']);
+      },
+    );
+  },
   'fix of an open slot': fixWith(false),
   'fix --roll-back': fixWith(true),
   async 'fix of an unassigned slot'(onEnd) {

@@ -76,14 +76,14 @@ export const usersRule: Rule = {
   name: 'users',
   holds: 'The targets have the ACL users of the sources.',
   // One master speaks for the source of a sync, or each pair of masters would get a warning.
-  judge: ({ flows }) =>
+  judge: ({ flows, plan }) =>
     forEach(
       flows.filter(hasSource).filter(({ way, source }) => way !== 'sync' || source === flows[0]?.source),
-      judgeUsers,
+      (flow) => judgeUsers(flow, plan),
     ),
 };
 
-function judgeUsers({ source, target }: ServerFlow): Objection[] {
+function judgeUsers({ source, target }: ServerFlow, { steps }: Plan): Objection[] {
   if (source.users === undefined) return [unknown('ACL users', source, 'ACL LIST')];
   if (target.users === undefined) return [unknown('ACL users', target, 'ACL LIST')];
   const isSameVersion = brandedVersion(source.info) === brandedVersion(target.info);
@@ -97,10 +97,11 @@ function judgeUsers({ source, target }: ServerFlow): Objection[] {
       ? [`${source.name} and ${target.name} have different rules for the ${listOf('ACL user', different)}.`]
       : []),
   ];
+  const from = steps.some((step) => step.kind === 'forget' && step.id === source.id) ? 'NODE' : source.name;
   const remedy =
     source.id === ''
       ? `Applications may be refused on ${target.name} until you run ACL SETUSER there.`
-      : `Applications may be refused on ${target.name}. If the users of ${source.name} are right, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${source.name}`}`;
+      : `Applications may be refused on ${target.name}. If the users of ${from} are the right ones, copy them to all members of the cluster: ${advice`trib acl sync HOST:PORT --from ${from}`}`;
   return messages.map((message) => ({ outcome: 'warning', message, remedy }));
 }
 

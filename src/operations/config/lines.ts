@@ -45,7 +45,7 @@ export const output: Output = {
   },
 };
 
-/** Unlike `trib resume`, this also works when no node accepts the old password any more. */
+/** The usual advice would not say which of the two passwords goes where. */
 const repeatWithSecret =
   'To finish it, run the same trib config set again, with the same login and the same new value.';
 

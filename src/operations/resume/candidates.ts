@@ -5,6 +5,7 @@ import type { Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import { TribError } from '../../core/errors.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -45,11 +46,17 @@ export async function ofCluster(
   const names = new Set(seeds.map(formatAddress));
   // The credentials of a profile do not go to the nodes in the plans of other clusters.
   const { profile } = access.sides.cluster;
-  const others = plans
+  const near = plans
     .filter(({ plan }) => profile === undefined || plan.profile === profile.name)
-    .map(({ plan }) => addressesIn(plan))
-    .filter((addresses) => addresses.some((address) => names.has(formatAddress(address))));
-  const topology = await topologyOf([...seeds, ...others.flat()], access);
+    .filter(({ plan }) => addressesIn(plan).some((address) => names.has(formatAddress(address))));
+  // Such a plan may have changed the password of the seed. It asks for the new one, and then verifies the IDs.
+  const ofPassword = near.filter(({ plan }) => changesPassword(plan));
+  const others = near.flatMap(({ plan }) => addressesIn(plan));
+  const topology = await topologyOf([...seeds, ...others], access).catch((error: unknown) => {
+    if (ofPassword.length > 0 && error instanceof TribError && error.code === 'auth') return undefined;
+    throw error;
+  });
+  if (topology === undefined) return ofPassword.map((entry) => beside(entry, undefined));
   const ids = new Set(topology?.nodes.map(({ id }) => id));
   return plans
     .filter(({ plan }) => nodesInPlan(plan).some(({ id }) => ids.has(id)))
@@ -71,6 +78,10 @@ export async function besideTheirClusters(
       return beside(entry, isSame ? topology : undefined);
     }),
   );
+}
+
+export function changesPassword({ steps }: Plan): boolean {
+  return steps.some((step) => step.kind === 'set-config' && step.name === 'requirepass');
 }
 
 function addressesIn(plan: Plan): Address[] {

@@ -19,7 +19,7 @@ import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan } from '../apply/command.ts';
-import { besideTheirClusters, type Candidate, isDone, ofCluster } from './candidates.ts';
+import { besideTheirClusters, type Candidate, changesPassword, isDone, ofCluster } from './candidates.ts';
 
 /** Older plans need confirmation: the operator may have abandoned them. */
 const maxAgeWithoutConfirmationMs = 24 * 3600 * 1000;
@@ -150,6 +150,7 @@ function refuseSurprise(candidate: Candidate): void {
 /** "reshard, started 2026-12-18 16:40 (3 h ago): 50 of 100 slots left" */
 function describe(candidate: Candidate): string {
   const { left, plan } = candidate;
+  if (changesPassword(plan)) return `${nameOf(candidate)}: a change of the password`;
   if (left === undefined) return `${nameOf(candidate)}: ${formatAddress(plan.seed)} does not answer`;
   const { slots, slotsOfPlan, steps } = left;
   const what =

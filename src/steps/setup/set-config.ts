@@ -1,12 +1,14 @@
 /** Changes one setting on all nodes of the step, or on none. Files are written only after every node has accepted it. */
 import type { Command } from '../../client/command.ts';
 import { type Setup, settingOf } from '../../cluster/setup.ts';
+import { namesOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
+import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { type SetConfig, shownValue } from '../../plan/steps/set-config.ts';
 import { rulesAbout } from '../../protocol/text/acl-rules.ts';
-import { canonicalValue } from '../../protocol/text/directives.ts';
+import { canonicalValue, isSecretSetting } from '../../protocol/text/directives.ts';
 import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts';
 import { type Change, changeAllOrNone, saveAll, undoAll } from './all-or-none.ts';
 
@@ -35,7 +37,11 @@ export async function setConfig(step: SetConfig, context: Context): Promise<'don
       reason,
       context,
     );
-  } else if ((await changeAllOrNone(changes, context)) && step.rewrite)
+  } else if (!(await changeAllOrNone(changes, context))) {
+    const ahead = setups.filter((setup) => settingOf(setup, name) === value).map(({ node }) => node);
+    if (isSecretSetting(name) && ahead.length > 0)
+      context.emit(warning(`The new ${name} stays on ${namesOf(ahead)}, where it was set before this run.`));
+  } else if (step.rewrite)
     await saveAll(
       setups.flatMap((setup) => savesOf(setup, name)),
       context,

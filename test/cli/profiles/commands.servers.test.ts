@@ -196,6 +196,8 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
     await ok('replace-node', '@prod', at(3), at(4), '--yes');
     await ok('failover', '@prod', at(4));
     await ok('set-timeout', '@prod', '3s');
+    await ok('config', 'set', '@prod', 'hz', '20', '--yes');
+    await ok('acl', 'diff', '@prod');
     await ok('del-node', '@prod', at(0), '--yes');
     await ok('drain', '@prod', at(4), '--dry-run');
     await ok('rebalance', '@prod', '--dry-run');

@@ -109,6 +109,17 @@ export const commands: Readonly<Record<string, (scene: Scene) => Use | Promise<U
         (await textsOf(live, 'CONFIG', 'GET', 'maxmemory-samples')).filter((text) => text.includes('7')),
       ).toHaveLength(members),
   }),
+  config: ({ seeds, live }) => ({
+    words: ['config', 'set', seeds, 'hz', '77', '--yes'],
+    afterSuccess: async () =>
+      expect((await textsOf(live, 'CONFIG', 'GET', 'hz')).filter((text) => text.includes('77'))).toHaveLength(
+        members,
+      ),
+  }),
+  acl: ({ seeds }) => ({
+    words: ['acl', 'diff', seeds],
+    afterSuccess: ({ stdout }) => expect(stdout).toContain(`the same on ${members} nodes`),
+  }),
   'set-timeout': ({ seeds, live }) => ({
     words: ['set-timeout', seeds, '6789', '--yes'],
     afterSuccess: async () =>

@@ -143,7 +143,7 @@ describeOn(redis7ByDefault('bundled'), (engine) => {
       await live.call(1, 'CONFIG', 'SET', 'maxmemory', '1gb');
       const proxy = `socks5://${at(await network.socks())}`;
       const { stdout } = await trib(['check', seed, '--proxy', proxy]);
-      expect(stdout).toContain(`trib call --proxy ${proxy} ${seed} config set maxmemory`);
+      expect(stdout).toContain(`trib config set ${seed} maxmemory VALUE --proxy ${proxy}`);
     });
 
     it('is named if it is the one that fails', async () => {

@@ -22,6 +22,8 @@ export type ClusterEngine = 'bundled-process' | TestEngine;
 /** A node of any engine. It can be stopped and restarted in its folder, also with another engine. */
 export class ClusterMember {
   engine: ClusterEngine;
+  /** For the next start. */
+  configFile: string | undefined;
   readonly port: number;
   /** A second free port, for tests that need one. */
   readonly sparePort: number;
@@ -65,6 +67,7 @@ export class ClusterMember {
   async start(): Promise<void> {
     const argv = ['--port', String(this.port), '--bind', '127.0.0.1', '--dir', this.dir, '--save', ''];
     argv.push('--cluster-enabled', 'yes', '--repl-diskless-sync-delay', '0', ...allowDebug(this.engine));
+    if (this.configFile !== undefined) argv.unshift(this.configFile);
     argv.push(...this.#directives);
     if (this.engine === 'bundled') {
       this.#node = await startNode({ argv, log: (line) => this.log.push(line.trimEnd()) });
