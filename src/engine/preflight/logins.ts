@@ -68,8 +68,23 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
             `Replicas could no longer replicate from ${nameOfRef(target.node)} as the user ${userOf(login)}.`,
         ),
     ];
-    return messages.map((message): Objection => ({ outcome: 'refused', message, remedy }));
+    return [
+      ...messages.map((message): Objection => ({ outcome: 'refused', message, remedy })),
+      ...copied.flatMap((name) => newWrites(name, source, target)),
+    ];
   });
+}
+
+/** Servers before 7.2 may word a reader as whole categories without their writes, and newer servers have more of those. */
+function newWrites(user: string, source: Setup, target: Setup): Objection[] {
+  const known = source.categories.get('@write') ?? new Set();
+  const rules = source.users.get(user) ?? [];
+  if (!rules.some((rule) => rule.startsWith('-') && known.has(rule.slice(1)))) return [];
+  const gained = [...(target.categories.get('@write') ?? [])].filter(
+    (command) => !known.has(command) && allows(rules, command, target.categories),
+  );
+  const message = `On servers of another version, the rules of the user ${user} also allow these writes: ${gained.sort().join(', ')}.`;
+  return gained.length === 0 ? [] : [{ outcome: 'warning', message }];
 }
 
 function serves(master: Setup, login: Login): boolean {

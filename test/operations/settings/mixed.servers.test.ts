@@ -32,16 +32,21 @@ for (const engines of [
     afterAll(() => cluster.stop());
 
     it('keeps users and settings over a restart, and knows rules in other words', async () => {
+      // Redis 6.2 rewords these rules with commands that 6.0 lacks.
+      const source = cluster.member(engines.length === 3 ? 2 : 0);
       await onAll(
-        [cluster.member(0)],
-        ...'ACL SETUSER app on >sesame ~a* &* +@read +get -keys +@hash +config|get'.split(' '),
+        [source],
+        ...'ACL SETUSER app on >sesame ~a* +@read +get -keys +@hash +config|get'.split(' '),
       );
-      const synced = await ended(aclSync({ seeds, from: seeds, rewrite: true }));
-      expect([synced.code, synced.text.trim()]).toEqual([0, '']);
+      const synced = await ended(aclSync({ seeds, from: await source.id(), rewrite: true }));
+      expect([synced.code, synced.text.trim()]).toEqual([
+        0,
+        engines.length === 3 ? expect.stringContaining('geosearchstore') : '',
+      ]);
       await ended(configSet({ seeds, name: 'hash-max-listpack-entries', value: '99', rewrite: true }));
       for (const member of cluster.members) await member.stop().then(() => member.start());
       expect(await valuesOf(cluster.members, 'hash-max-ziplist-entries')).toEqual(['99']);
-      expect(await cluster.member(0).text('ACL', 'GETUSER', 'app')).toContain('~a*');
+      expect(await cluster.member(0).text('ACL', 'LIST')).toContain('~a*');
       expect((await ended(aclDiff({ seeds }))).events[0]).toMatchObject({ differences: [], unknown: [] });
       expect((await ended(configDiff({ seeds }))).all).not.toMatch(/slave|ziplist|file/);
     });
