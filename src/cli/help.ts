@@ -14,6 +14,7 @@ const titles = {
   slots: 'MOVE SLOTS',
   nodes: 'CHANGE THE NODES OF A CLUSTER',
   repair: 'REPAIR AND RESUME',
+  contents: 'MANAGE KEYS, SETTINGS AND USERS',
   data: 'IMPORT, BACK UP AND RESTORE DATA',
   local: 'RUN A LOCAL CLUSTER',
   more: 'MORE',

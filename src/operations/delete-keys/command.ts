@@ -12,7 +12,7 @@ const { 'allow-eviction': _, ...guards } = guardFlags;
 const { helpGroup: _group, ...rate } = moveFlags.rate;
 
 export class DeleteKeysCommand extends TribCommand {
-  static override group = { name: 'data', position: 7 } as const;
+  static override group = { name: 'contents', position: 2 } as const;
   static override summary = 'Delete the keys that match a pattern.';
   static override description =
     'Shows the number of keys, their size and examples, and asks; only --yes skips that. Then it deletes them with UNLINK, in every database, through failovers and moving slots. If more than about twice as many keys match as the plan says, it stops with exit code 5.\n\ntrib pace pauses or slows it, and trib resume finishes it after an interruption.';

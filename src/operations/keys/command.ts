@@ -8,7 +8,7 @@ import { keys } from './run.ts';
 import { showKeys } from './view.ts';
 
 export class Keys extends TribCommand {
-  static override group = { name: 'data', position: 6 } as const;
+  static override group = { name: 'contents', position: 1 } as const;
   static override summary = 'List or count keys, or find the biggest keys and prefixes.';
   static override description =
     'Scans every master and database, and prints one name a line, with backslashes and bytes outside printable ASCII escaped. Every key that exists throughout is seen. If slots move or fail over meanwhile, a key can come twice, and a warning says so.\n\n--biggest and --by-prefix ask for the MEMORY USAGE of every key.';
