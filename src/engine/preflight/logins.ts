@@ -1,10 +1,10 @@
 /** Refuses changes of settings and users that would lock out replicas or trib itself. Pure. */
 import { acceptsReplica, type Login, type Setup, userOf } from '../../cluster/setup.ts';
-import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { namesOf, nodeById, type Topology } from '../../cluster/topology.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { type CopyUsers, commandsFor } from '../../plan/steps/copy-users.ts';
 import type { SetConfig } from '../../plan/steps/set-config.ts';
-import { allows } from '../../protocol/text/acl-rules.ts';
+import { allows, rulesAbout } from '../../protocol/text/acl-rules.ts';
 import type { Objection, Rule, SetupFacts } from './facts.ts';
 
 export const loginsRule: Rule = {
@@ -14,9 +14,19 @@ export const loginsRule: Rule = {
     if (setups === undefined) return undefined;
     const { step, all } = setups;
     if (step.kind === 'copy-users') return judgeUsers(step, all, options.credentials?.username ?? 'default');
+    if (step.name === 'requirepass') return judgePassword(setups);
     return ['masterauth', 'masteruser'].includes(step.name) ? judgeLogin(step, setups, topology) : undefined;
   },
 };
+
+/** masterauth does not follow on a node with a masteruser, but without masterauth that node is the default user. */
+function judgePassword({ targets, password }: SetupFacts): Objection[] {
+  const cutOff = targets.filter(({ login }) => login.user !== '' && login.user !== userOf(login));
+  if (password === 'nopass' || cutOff.length === 0) return [];
+  const message = `With a masteruser but no masterauth, ${namesOf(cutOff.map(({ node }) => node))} could no longer replicate.`;
+  const remedy = "First set masterauth to the password of that user, or masteruser to ''.";
+  return [{ outcome: 'refused', message, remedy }];
+}
 
 /** Any node of a shard can become its master. */
 function judgeLogin(
@@ -70,9 +80,30 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
     ];
     return [
       ...messages.map((message): Objection => ({ outcome: 'refused', message, remedy })),
+      ...changes.remove.map(
+        (name): Objection => ({
+          outcome: 'warning',
+          message: `Deleting the user ${name} closes its connections.`,
+        }),
+      ),
+      ...(changes.save === 'aclfile' && dropsPassword(userOf(target.login), source, target)
+        ? [unsavedLogin]
+        : []),
       ...copied.flatMap((name) => newWrites(name, source, target)),
     ];
   });
+}
+
+/** ACL SAVE does not save masterauth, and no command shows what the configuration file has. */
+const unsavedLogin: Objection = {
+  outcome: 'warning',
+  message:
+    'The user of replication loses a password. A node whose configuration file still has it as masterauth cannot replicate after a restart: set masterauth with --rewrite.',
+};
+
+function dropsPassword(user: string, source: Setup, target: Setup): boolean {
+  const passwordsOn = ({ users }: Setup) => rulesAbout('passwords', users.get(user) ?? []);
+  return passwordsOn(target).some((password) => !passwordsOn(source).includes(password));
 }
 
 /** Servers before 7.2 may word a reader as whole categories without their writes, and newer servers have more of those. */
@@ -83,7 +114,7 @@ function newWrites(user: string, source: Setup, target: Setup): Objection[] {
   const gained = [...(target.categories.get('@write') ?? [])].filter(
     (command) => !known.has(command) && allows(rules, command, target.categories),
   );
-  const message = `On servers of another version, the rules of the user ${user} also allow these writes: ${gained.sort().join(', ')}.`;
+  const message = `On ${nameOfRef(target.node)}, which has another version, the rules of the user ${user} also allow these writes: ${gained.sort().join(', ')}.`;
   return gained.length === 0 ? [] : [{ outcome: 'warning', message }];
 }
 

@@ -158,8 +158,10 @@ export const savedRule: Rule = {
         ? !(step.rewrite && hasFile(setup))
         : step.targets.some(({ node, save }) => node.id === setup.node.id && save === 'none'),
     );
+    const isLogin = step.kind === 'set-config' && /^(?:requirepass|masterauth|masteruser)$/.test(step.name);
+    const effect = isLogin ? ', which can stop replication' : '';
     const warn = (some: readonly Setup[], why: string): Objection[] => {
-      const message = `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${why}.`;
+      const message = `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`;
       return some.length === 0 ? [] : [{ outcome: 'warning', message }];
     };
     return [

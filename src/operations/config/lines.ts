@@ -20,7 +20,7 @@ export const diffOutput: Output = { pipe: { on }, terminal: { on }, findings: 'h
 
 export const output: Output = {
   stop,
-  pipe: { stepStarted: () => [], on: refusalLines, success: 'The nodes have the new value.' },
+  pipe: { stepStarted: () => [], on: refusalLines, success: 'The nodes have accepted the change.' },
   terminal: {
     preview({ steps }, topology) {
       const { name, value, targets } = steps[0] as SetConfig;

@@ -36,6 +36,9 @@ export function planSetConfig(
   const isSet = (setup: Setup): boolean =>
     canonicalValue(name, settingOf(setup, name) ?? '') === canonicalValue(name, value);
   const isSecret = isSecretSetting(name);
+  // Servers read an empty size as 0, which often means no limit. It is more likely an unset variable of a script.
+  if (value === '' && !isSecret && setups.every((setup) => /^\d+$/.test(settingOf(setup, name) ?? '')))
+    throw new TribError('usage', `${name} needs a number, but the value is empty.`);
   // An interrupted run may have left masterauth behind requirepass.
   if (!rewrite && !isSecret && setups.every(isSet)) return plainPlan('config-set', topology.seed, []);
   const targets = replicasFirst(setups, topology).map((setup) => ({

@@ -1,14 +1,15 @@
 /** Changes one setting on all nodes of the step, or on none. Files are written only after every node has accepted it. */
-import type { Command } from '../../client/command.ts';
+import { type Command, ifFailed } from '../../client/command.ts';
 import { type Setup, settingOf } from '../../cluster/setup.ts';
 import { namesOf } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
+import { groupBy } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { type SetConfig, shownValue } from '../../plan/steps/set-config.ts';
 import { rulesAbout } from '../../protocol/text/acl-rules.ts';
-import { canonicalValue, isSecretSetting } from '../../protocol/text/directives.ts';
+import { canonicalValue, isSecretSetting, numberIn } from '../../protocol/text/directives.ts';
 import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts';
 import { type Change, changeAllOrNone, saveAll, undoAll } from './all-or-none.ts';
 
@@ -41,12 +42,34 @@ export async function setConfig(step: SetConfig, context: Context): Promise<'don
     const ahead = setups.filter((setup) => settingOf(setup, name) === value).map(({ node }) => node);
     if (isSecretSetting(name) && ahead.length > 0)
       context.emit(warning(`The new ${name} stays on ${namesOf(ahead)}, where it was set before this run.`));
-  } else if (step.rewrite)
-    await saveAll(
-      setups.flatMap((setup) => savesOf(setup, name)),
-      context,
-    );
+  } else {
+    await warnOfOtherNumbers(setups, name, value, context);
+    await saveAll(step.rewrite ? setups.flatMap((setup) => savesOf(setup, name)) : [], context);
+  }
   return 'done';
+}
+
+/** Servers limit some numbers without an error. */
+async function warnOfOtherNumbers(
+  setups: readonly Setup[],
+  name: string,
+  value: string,
+  { pool, emit }: Context,
+): Promise<void> {
+  if (isSecretSetting(name) || Number.isNaN(numberIn(value))) return;
+  const answers = await Promise.all(
+    setups.map(async (setup) => {
+      const reply = await pool.at(setup.node).call(getCommand(setup, name)).catch(ifFailed(null));
+      return Array.isArray(reply) ? { node: setup.node, stored: String(reply[1]) } : [];
+    }),
+  );
+  for (const [stored, some] of groupBy(answers.flat(), (answer) => answer.stored))
+    if (numberIn(stored) !== numberIn(value))
+      emit(warning(`${namesOf(some.map(({ node }) => node))} stored ${stored} instead of ${value}.`));
+}
+
+function getCommand({ settings }: Setup, name: string): Command {
+  return ['CONFIG', 'GET', settings.get(name)?.name ?? name];
 }
 
 /** Without `value`: restores the present one. */
@@ -68,8 +91,7 @@ async function hasValue(setup: Setup, name: string, value: string, { pool }: Con
   if (canonicalValue(name, present) === canonicalValue(name, value)) return true;
   // Even for a moment, these could evict keys.
   if (name === 'maxmemory' || name === 'maxmemory-policy') return present === value.toLowerCase();
-  const get = ['CONFIG', 'GET', setup.settings.get(name)?.name ?? name];
-  const commands = [setCommand(setup, name, value), get, setCommand(setup, name)];
+  const commands = [setCommand(setup, name, value), getCommand(setup, name), setCommand(setup, name)];
   const [, reply] = await pool.at(setup.node).callAllOrFail(commands, { repeatable: true });
   return Array.isArray(reply) && String(reply[1]) === present;
 }

@@ -61,6 +61,12 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
     expect(await valuesOf(nodes, name)).not.toEqual(before);
   });
 
+  if (engine !== 'bundled')
+    it('tells the number that the servers have stored instead', async () => {
+      expect((await set('hz', '1000')).text).toContain('stored 500 instead of 1000');
+      expect((await set('hz', '10')).text).not.toContain('instead');
+    });
+
   it('keeps a value that somebody has set since the plan', async () => {
     const ran = await set('hz', '20', {}, () => first.call('CONFIG', 'SET', 'hz', '30'));
     expect([ran.code, await valuesOf(nodes, 'hz')]).toEqual([1, ['30', '10']]);
@@ -84,6 +90,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
     ['maxclients', '10', 5, 'refuse new ones'],
     ['cluster-node-timeout', '15', 5, 'milliseconds'],
     ['masterauth', 'sesame', 5, 'would refuse the login'],
+    ['maxmemory', '', 2, 'needs a number'],
     ['port', '1', 2, 'belongs to one node'],
     ['maxmemroy', '1', 2, 'Did you mean maxmemory?'],
     ['hz', 'many', 1, 'Nothing was changed'],
@@ -192,9 +199,15 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
 
   it('leaves the login of a user of replication alone, and does not prune it', async () => {
     await setUser(nodes, 'repl on >sesame +psync +replconf +ping');
-    expect([(await set('masteruser', 'repl')).code, (await set('masterauth', 'sesame')).code]).toEqual([
-      0, 0,
-    ]);
+    expect((await set('masteruser', 'repl')).code).toBe(0);
+    expect(await set('requirepass', 'other')).toMatchObject({
+      code: 5,
+      text: expect.stringContaining('no masterauth'),
+    });
+    expect(await set('masterauth', 'sesame')).toMatchObject({
+      code: 0,
+      text: expect.stringContaining('can stop replication'),
+    });
     await first.call('ACL', 'DELUSER', 'repl');
     expect((await sync({ prune: true })).code).toBe(5);
     expect([(await set('requirepass', 'other')).code, await valuesOf(nodes, 'masterauth')]).toEqual([
