@@ -9,6 +9,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
 import { type Clock, within } from '../../core/clock.ts';
 import { compareTexts } from '../../core/compare-texts.ts';
+import { TribError } from '../../core/errors.ts';
 import { systemRandom } from '../../core/random.ts';
 import {
   type Answer,
@@ -58,6 +59,22 @@ export async function askJobs(
 export async function hasSilentJob(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<boolean> {
   const answers = await askJobs(pool, nodes, clock);
   return Math.max(0, ...(await countAll(pool, nodes, clock))) > answers.length;
+}
+
+/** Throws a TribError ("auth") if `node` does not let this user count the jobs, or ask those that there are. */
+export async function requireAccessToJobs(pool: ClientPool, node: Peer, clock: Clock): Promise<void> {
+  try {
+    const reply = await pool
+      .at(node)
+      .callOrFail(['PUBSUB', 'NUMSUB', jobsChannel], { timeoutMs: answerTimeoutMs });
+    if (Array.isArray(reply) && Number(reply[1]) > 0) await exchange(pool, node, clock, 1, undefined);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    if (error.code !== 'auth') return;
+    throw new TribError('auth', `Cannot look for running jobs. ${error.message}`, {
+      hint: 'The user needs these ACL rules: &__trib__:* +pubsub +subscribe +publish',
+    });
+  }
 }
 
 function countAll(pool: ClientPool, nodes: readonly Peer[], clock: Clock): Promise<number[]> {

@@ -1,7 +1,7 @@
 /** Lists the jobs that run on a cluster and changes their pace. */
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import type { PaceChange, RunningJob } from '../../context/jobs/messages.ts';
-import { askJobs } from '../../context/jobs/running-jobs.ts';
+import { askJobs, requireAccessToJobs } from '../../context/jobs/running-jobs.ts';
 import { openPool } from '../../context/open-pool.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { survey } from '../../survey/survey.ts';
@@ -18,12 +18,13 @@ export interface PacedJob extends RunningJob {
 
 const noLoadLimit = 'This job runs an older trib, which ignores --max-load. Use --rate to slow it down.';
 
-/** The jobs after the change, oldest first. Throws a TribError if no seed answers. */
+/** The jobs after the change, oldest first. Throws a TribError if no seed answers, or the user may not ask. */
 export async function changePace({ seeds, change, ...options }: PaceOptions): Promise<readonly PacedJob[]> {
   const pool = openPool(options);
   try {
     const masters = answeringMasters(await survey(pool, seeds));
     const answers = await askJobs(pool, masters, pool.clock, change);
+    if (answers.length === 0 && masters[0]) await requireAccessToJobs(pool, masters[0], pool.clock);
     const ignoresLoad = ({ limits }: RunningJob): boolean =>
       change?.maxLoadPercent !== undefined && limits.maxLoadPercent === null;
     return answers.map(({ job, notes }) => ({
