@@ -37,14 +37,18 @@ export abstract class BareCommand extends Command {
     // oclif would not see an inherited `strict`.
     const { strict, baseFlags } = command;
     const { flags, raw } = await this.parse({ ...command, strict, baseFlags } as typeof command, argv);
+    const wordsAfter = (...names: string[]): string[] =>
+      raw.flatMap(({ type, input }, at) =>
+        type === 'arg' && names.includes(Reflect.get(raw[at - 1] ?? {}, 'flag')) ? input : [],
+      );
     return {
       flags,
       words: raw.flatMap((token) => (token.type === 'arg' ? token.input : [])),
       given: new Set(raw.flatMap((token) => (token.type === 'flag' ? token.flag : []))),
       /** The argument right after the value of --from, which may be meant as another value. */
-      afterFrom: raw.find(
-        (token, at) => token.type === 'arg' && Reflect.get(raw[at - 1] ?? {}, 'flag') === 'from',
-      )?.input,
+      afterFrom: wordsAfter('from')[0],
+      /** The same for patterns: the name user:42 is also a valid address. */
+      afterPatterns: wordsAfter('match', 'exclude'),
     };
   }
 

@@ -121,7 +121,12 @@ export class Journal {
     return this.unfinished().filter(({ plan }) => stepsOf(plan.steps, 'keep-rules').some(ofCluster));
   }
 
-  /** Removes older plans that move some of the same slots, restart the same nodes or also delete keys: the new plan supersedes them. */
+  hasDeletionIn(topology: Topology): boolean {
+    const steps = this.unfinished().flatMap(({ plan }) => stepsOf(plan.steps, 'delete-keys'));
+    return steps.some(({ nodes }) => nodes.some(({ id }) => nodeById(topology, id)));
+  }
+
+  /** Removes older plans about the same slots, restarts or setting, and older deletions: the new plan supersedes them. */
   async #removeReplaced(file: string, plan: Plan): Promise<void> {
     const slots = slotsOfPlan(plan);
     for (const other of this.others(file, plan)) {

@@ -67,6 +67,7 @@ export class Runner {
   /** How long the operator took to answer. */
   #answerMs = 0;
   #hasGivenWay = false;
+  #surveyed: Topology | undefined;
   /** Shown last, where a success would be read. */
   readonly #doubts: string[] = [];
   #howToContinue: readonly string[] = [];
@@ -121,7 +122,8 @@ export class Runner {
         if (event.type === 'planned') this.#nameProfile();
         record.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
-        for (const shown of [...this.#unfinishedRules(event), ...this.#toShow(event)]) view.show(shown);
+        const earlier = [...this.#unfinishedRules(event), ...this.#unfinishedDeletion(event)];
+        for (const shown of [...earlier, ...this.#toShow(event)]) view.show(shown);
       }
     } catch (error) {
       throw withFields(record.explain(error), view.reports);
@@ -166,6 +168,17 @@ export class Runner {
     if (type !== 'finished' || topology === undefined) return [];
     if (this.#journal.withRules(topology).every(({ file }) => file === this.#record.planFile)) return [];
     const message = `Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
+    return [warning(message)];
+  }
+
+  /** A deletion that finds no key has no plan, and so neither replaces an unfinished one nor waits for replicas. */
+  #unfinishedDeletion(event: TribEvent): TribEvent[] {
+    if (event.type === 'surveyed') this.#surveyed = event.topology;
+    const topology = this.#surveyed;
+    if (event.type !== 'finished' || event.operation !== 'delete-keys' || this.#record.topology !== undefined)
+      return [];
+    if (topology === undefined || !this.#journal.hasDeletionIn(topology)) return [];
+    const message = `An earlier deletion did not finish, so masters or replicas may still have its keys. To see its plan: ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
     return [warning(message)];
   }
 

@@ -45,3 +45,25 @@ export function explainStray(error: unknown, word: string | undefined): never {
   if (word === undefined || isProfileName(word) || !(error instanceof TribError)) throw error;
   throw new TribError(error.code, error.message, { hint: `--from takes one argument. ${severalValues}` });
 }
+
+/** A sentence if one of several `addresses` may be meant as another pattern. It names none, since a URL may hold a password. */
+function strayPattern(addresses: readonly string[], afterPatterns: readonly string[]): string | undefined {
+  if (addresses.length < 2 || !addresses.some((word) => afterPatterns.includes(word))) return undefined;
+  return 'The argument after a pattern is taken as an address: repeat --match or --exclude for each pattern, and put the addresses first.';
+}
+
+/** Throws a TribError ("usage"). */
+export function refuseStrayPattern(addresses: readonly string[], afterPatterns: readonly string[]): void {
+  const text = strayPattern(addresses, afterPatterns);
+  if (text !== undefined) throw new TribError('usage', text);
+}
+
+/** For commands whose scripts may rely on addresses in that place. */
+export function warnOfStrayPattern(
+  addresses: readonly string[],
+  afterPatterns: readonly string[],
+  session: Session,
+): void {
+  const text = strayPattern(addresses, afterPatterns);
+  if (text !== undefined) writeWarning(text, session);
+}

@@ -13,7 +13,8 @@ export interface KeyFilter extends Pick<Selection, 'match' | 'exclude'> {
 
 /** Replies of TYPE that need no module. */
 export const coreTypes = ['string', 'list', 'set', 'zset', 'hash', 'stream', 'array'];
-const moduleType = /^[\w-]{9}$/;
+/** Always nine characters, like a common wrong name for zset. */
+const moduleType = /^(?!sortedset)[\w-]{9}$/i;
 
 /** Leaves out all other fields. Throws a TribError ("usage"). */
 export function checkedFilter({ match, exclude, database, type, noTtl }: KeyFilter): KeyFilter {

@@ -14,6 +14,9 @@ import { describeOn } from '../helpers/servers/engines.ts';
 import { clusterOn } from '../sync/scene.ts';
 import { bytesOf, callEach, numbered, plantLargeKeys } from './data.ts';
 
+const manual = readFileSync(join(import.meta.dirname, '../../docs/keys.md'), 'utf8');
+const rightsOfManual = />PASSWORD (.*)/.exec(manual)?.[1] ?? '';
+
 describeOn(['bundled', 'redis-8.8'], (engine) => {
   const dir = mkdtempSync(join(tmpdir(), 'trib-keys-'));
   let cluster: TestCluster;
@@ -57,7 +60,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     expect(await lines(`keys --count --node ${seed}`)).toEqual([
       String(await cluster.masters[0]?.call('DBSIZE')),
     ]);
-    expect(await run('keys --type hashes')).toMatchObject({ code: 2 });
+    expect(await run('keys --type sortedset')).toMatchObject({ code: 2 });
   });
 
   it('finds the biggest keys and sums up prefixes with the rights of the manual, without counting as use', async () => {
@@ -67,8 +70,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       set(users.slice(100)),
       set(users.slice(0, 100), 'EX', '900'),
     ]);
-    const manual = readFileSync(join(import.meta.dirname, '../../docs/keys.md'), 'utf8');
-    const login = await addUser(/>PASSWORD (.*)/.exec(manual)?.[1] ?? '');
+    const login = await addUser(rightsOfManual);
     const uses = () => callEach(cluster, ['large:set', 'user:1'], (key) => ['OBJECT', 'FREQ', key]);
     const before = await uses();
     const { biggest, prefixes } = await json(`keys --biggest 6 --by-prefix ${login}`);
@@ -119,6 +121,10 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(['a', 'b']);
     expect(await run('delete-keys --yes')).toMatchObject({ code: 2 });
     expect(await trib(['delete-keys', seed, '--match', '', '--yes'])).toMatchObject({ code: 2 });
+    expect(await run(`delete-keys --match * --exclude a ${seed} --yes`)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('repeat --match or --exclude'),
+    });
     const asked = await run('delete-keys --match a', { input: 'no\n', env: { REDISCLI_CLUSTER_YES: '1' } });
     expect(asked.stdout).toMatch(/^Delete all keys that match a \(1 key, \d+ \w+\), such as:\n {4}- a\n/);
     expect(await size()).toBe(2);
@@ -164,6 +170,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       'SIGTERM',
       async () => (await size()) < 302,
     );
+    expect(JSON.stringify(await run('delete-keys --match none --yes'))).toContain('An earlier deletion');
     await run('delete-keys --match kept --yes');
     const left = await size();
     await run('resume --yes');
@@ -172,14 +179,17 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
 
   it('obeys trib pace, and is resumed after kill -9', async () => {
     await set([...numbered('key:', 300), 'kept']);
+    const login = await addUser(rightsOfManual);
     await signalled(
       ['delete-keys', seed, '--match', 'key:*', '--rate', '100', '--yes'],
       'SIGKILL',
       async () => {
         if ((await size()) === 301) return false;
-        expect((await json('pace --pause')).jobs).toMatchObject([
+        expect((await json(`pace --pause ${login}`)).jobs).toMatchObject([
           { operation: 'delete-keys', limits: { paused: true } },
         ]);
+        for (const less of ['-pubsub', 'resetchannels'])
+          expect(await run(`pace ${await addUser(`${rightsOfManual} ${less}`)}`)).toMatchObject({ code: 4 });
         return true;
       },
     );

@@ -4,6 +4,7 @@ import { guardFlags, planFlags } from '../../cli/flags.ts';
 import { moveFlags } from '../../cli/move-flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import { refuseStrayPattern } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from '../keys/flags.ts';
 import { output } from './lines.ts';
 import { deleteKeys } from './run.ts';
@@ -24,7 +25,8 @@ export class DeleteKeysCommand extends TribCommand {
   static override flags = { ...filterFlags, rate, ...guards, ...planFlags };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(DeleteKeysCommand);
+    const { flags, words, afterPatterns } = await this.read(DeleteKeysCommand);
+    refuseStrayPattern(words, afterPatterns);
     const cluster = await clusterOf(words);
     const session = await this.session(flags, cluster);
     const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };

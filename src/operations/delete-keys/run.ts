@@ -35,6 +35,7 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
     const moveOptions = { ...defaultMoveOptions, keysPerSecond };
     context.pace?.start({ ...moveOptions, maxLoadPercent });
     const topology = await surveySettled(context, seeds, untilJoined());
+    yield { type: 'surveyed', topology };
     const master = node === undefined ? undefined : await masterNamed(pool, topology, node);
     const chosen = { nodes: answeringNodes(topology).map(refTo), filter, inSlots: master?.slots };
     const step: DeleteKeys = { kind: 'delete-keys', ...chosen, ...(await measure(chosen, context)) };

@@ -3,6 +3,7 @@ import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
 import { clusterOf } from '../../cli/seeds.ts';
+import { refuseStrayPattern } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from './flags.ts';
 import { keys } from './run.ts';
 import { showKeys } from './view.ts';
@@ -45,7 +46,8 @@ export class Keys extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Keys);
+    const { flags, words, afterPatterns } = await this.read(Keys);
+    refuseStrayPattern(words, afterPatterns);
     const cluster = await clusterOf(words, { onlyReads: true });
     const session = await this.session(flags, cluster);
     const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;

@@ -7,6 +7,7 @@ import { dataLossFlags, guardFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName, type NamedCluster } from '../../cli/seeds.ts';
 import { selectionFlags, selectionOf } from '../../cli/selection-flags.ts';
+import { warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { restore } from './run.ts';
@@ -40,7 +41,7 @@ export class Restore extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words } = await this.read(Restore);
+    const { flags, words, afterPatterns } = await this.read(Restore);
     const [dir, ...nodes] = words;
     if (dir === undefined || dir === '' || (isProfileName(dir) && !existsSync(dir))) {
       throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
@@ -49,6 +50,7 @@ export class Restore extends TribCommand {
     const { seeds } = cluster;
     const selection = selectionOf(flags);
     const session = await this.session(flags, cluster);
+    warnOfStrayPattern(nodes, afterPatterns, session);
     const request = {
       dir,
       replace: flags.replace,

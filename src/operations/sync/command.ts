@@ -10,7 +10,7 @@ import { Runner } from '../../cli/runner.ts';
 import { clusterOf, noCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
-import { warnOfStray } from '../../cli/words.ts';
+import { warnOfStray, warnOfStrayPattern } from '../../cli/words.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { commandLine } from '../../core/advice.ts';
 import { output } from './lines.ts';
@@ -76,13 +76,14 @@ export class Sync extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words, afterFrom } = await this.read(Sync);
+    const { flags, words, afterFrom, afterPatterns } = await this.read(Sync);
     const cluster = flags.release ? noCluster : await clusterOf(words);
     const { seeds } = cluster;
     const source = await sourceOf(flags);
     const given = { source: source.seeds, fromMaster: flags['from-master'] };
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
+    warnOfStrayPattern(words, afterPatterns, session);
     const ownDir = flags['state-dir'] ? resolve(flags['state-dir']) : undefined;
     const stateDir = ownDir ?? new Journal().syncDir;
     const question = flags.cutover

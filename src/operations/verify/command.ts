@@ -7,7 +7,7 @@ import { consentGiven, loadFlags, milliseconds } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOf, isProfileName } from '../../cli/seeds.ts';
 import { scopeOf, sourceOf, syncFlags } from '../../cli/sync-flags.ts';
-import { warnOfStray } from '../../cli/words.ts';
+import { warnOfStray, warnOfStrayPattern } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { verify } from './run.ts';
@@ -45,7 +45,7 @@ export class Verify extends TribCommand {
   };
 
   override async run(): Promise<void> {
-    const { flags, words, afterFrom } = await this.read(Verify);
+    const { flags, words, afterFrom, afterPatterns } = await this.read(Verify);
     const cluster = await clusterOf(words, { onlyReads: true });
     const { seeds } = cluster;
     const { from = '' } = flags;
@@ -63,6 +63,7 @@ export class Verify extends TribCommand {
     };
     const session = await this.session(flags, cluster, { source });
     if (words.length > 1) warnOfStray(afterFrom, session);
+    warnOfStrayPattern(words, afterPatterns, session);
     const runner = new Runner(session, { output, flags });
     await runner.run(verify({ ...runner.options, ...request }));
   }
