@@ -95,7 +95,6 @@ export const commandScene: Scene = {
     'trib pace 127.0.0.1:7000': {
       before: [fillSlot5('127.0.0.1:7000'), reshardSlot5('127.0.0.1:7000', '127.0.0.1:7003')],
     },
-    'trib rebalance 127.0.0.1:7000 --use-empty-masters': { finishesJob: true },
     'trib rebalance 127.0.0.1:7000 --weight 5b2c=2 --weight 10a4=0': {
       ids: { '5b2c': '127.0.0.1:7001', '10a4': '127.0.0.1:7002' },
     },
@@ -107,7 +106,7 @@ export const commandScene: Scene = {
     'trib reshard --from 7000 --to 7001 --slots 100': withMasters,
     'trib reshard 127.0.0.1:7000 --from all --to 127.0.0.1:7003 --slots 4096': withMasters,
     'trib reshard 127.0.0.1:7000 --range 100-200,5000 --to 8f30': { ids: { '8f30': '127.0.0.1:7002' } },
-    'trib check @prod': { before: ['trib profile add prod 127.0.0.1:7000'] },
+    'trib check @prod': { finishesJob: true, before: ['trib profile add prod 127.0.0.1:7000'] },
     'trib restart 10.0.0.1:6379 --dry-run': { fresh: remote, before: [createCluster(remote, 1)] },
     'trib restore /var/lib/redis 127.0.0.1:7000 --only-db0 --yes': {
       before: ['mkdir -p /var/lib/redis', 'cp backups/today/*.rdb /var/lib/redis'],
