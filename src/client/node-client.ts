@@ -386,8 +386,11 @@ export class NodeClient {
       return this.#authenticate(connection, { username, password: nextPassword }, timeoutMs, false);
     if (mayRenew && (await credentials.renew?.(password)))
       return this.#authenticate(connection, credentials, timeoutMs, false);
+    const ofChange = this.#options.nextPassword
+      ? ' After an interruption, give the same new password as before.'
+      : '';
     throw new TribError('auth', `${formatAddress(this.address)} refused the password (${reply.code}).`, {
-      hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.`,
+      hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
     });
   }
 }

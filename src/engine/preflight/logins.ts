@@ -36,18 +36,24 @@ function judgeLogin(
 ): Objection[] {
   const shardOf = ({ node }: Setup): string => nodeById(topology, node.id)?.masterId ?? node.id;
   const isUser = step.name === 'masteruser';
-  const remedy = isUser
-    ? 'If that user has another password, add --allow-downtime, and set masterauth right afterwards.'
-    : 'To change the password of the default user, set requirepass: masterauth follows it.';
   return targets.flatMap((target): Objection[] => {
     const login = { ...target.login, ...(isUser ? { user: step.value ?? '' } : { password }) };
     const master = all.find((one) => shardOf(one) === shardOf(target) && !acceptsReplica(one.users, login));
     if (master === undefined) return [];
     const message = `${nameOfRef(master.node)} would refuse the login of a replica with this ${step.name}.`;
+    const remedy = isUser
+      ? 'If that user has another password, add --allow-downtime, and set masterauth right afterwards.'
+      : passwordRemedy(login.user || 'default');
     return [
       isUser && step.downtime ? { outcome: 'warning', message } : { outcome: 'refused', message, remedy },
     ];
   });
+}
+
+function passwordRemedy(user: string): string {
+  return user === 'default'
+    ? 'To change the password of the default user, set requirepass: masterauth follows it.'
+    : `First add the password to the user ${user} on one node, and copy it with trib acl sync.`;
 }
 
 function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Objection[] {
@@ -89,9 +95,21 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
       ...(changes.save === 'aclfile' && dropsPassword(userOf(target.login), source, target)
         ? [unsavedLogin]
         : []),
+      ...changes.replace.flatMap((name) => opening(name, source, target)),
       ...copied.flatMap((name) => newWrites(name, source, target)),
     ];
   });
+}
+
+/** A node that has lost its users in a restart has a default user without a password. */
+function opening(user: string, source: Setup, target: Setup): Objection[] {
+  const isOpenOn = ({ users }: Setup): boolean =>
+    ['on', 'nopass'].every((rule) => users.get(user)?.includes(rule));
+  if (!isOpenOn(source) || isOpenOn(target)) return [];
+  const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
+  const remedy =
+    'Choose another node with --from. If you mean it, run ACL SETUSER default on nopass with trib call first.';
+  return [user === 'default' ? { outcome: 'refused', message, remedy } : { outcome: 'warning', message }];
 }
 
 /** ACL SAVE does not save masterauth, and no command shows what the configuration file has. */

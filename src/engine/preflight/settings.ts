@@ -93,6 +93,22 @@ const timeout: Check = (_, after) =>
   Number(after('cluster-node-timeout')) < 100 &&
   downtime('would flag healthy nodes as failing: the timeout is in milliseconds');
 
+const endpoint: Check = (_, after) =>
+  after('cluster-preferred-endpoint-type') === 'hostname' &&
+  after('cluster-announce-hostname') === '' &&
+  downtime('announces no hostname, so clients could not follow a redirect to it');
+
+const pings: Check = (_, after) =>
+  Number(after('repl-timeout')) <= Number(after('repl-ping-replica-period')) &&
+  downtime('would drop idle links of replication: repl-timeout must exceed repl-ping-replica-period');
+
+const clientMemory: Check = (_, after) => {
+  const bytes = numberIn(after('maxmemory-clients'));
+  return (
+    bytes > 0 && bytes < 1e6 && downtime('would disconnect clients: a number without a unit or % means bytes')
+  );
+};
+
 const checks: readonly (readonly [RegExp, Check])[] = [
   [/^maxmemory$/, limit],
   [/^maxmemory-policy$/, policy],
@@ -102,6 +118,9 @@ const checks: readonly (readonly [RegExp, Check])[] = [
   [/^(?:save|stop-writes-on-bgsave-error)$/, snapshots],
   [/^cluster-require-full-coverage$/, coverage],
   [/^cluster-node-timeout$/, timeout],
+  [/^cluster-preferred-endpoint-type$/, endpoint],
+  [/^repl-(?:timeout|ping-replica-period)$/, pings],
+  [/^maxmemory-clients$/, clientMemory],
   [
     /^tls-(?:cluster|replication|auth-clients|protocols|ciphers|ciphersuites)$/,
     () => downtime('may become unreachable for clients, other nodes and trib'),

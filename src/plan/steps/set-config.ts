@@ -30,12 +30,13 @@ export const setConfigKind: StepKind<SetConfig> = {
     rewrite: flag,
     downtime: flag,
   }),
-  describe({ name, value, targets: all }) {
+  describe({ name, value, targets: all, rewrite }) {
     const groups = [...groupBy(all, ({ old }) => old)].map(([old, targets]) => {
       const names = nodesOf({ targets }).map(nameOfRef).join(', ');
       return old === undefined ? names : `${names} (was ${shownValue(old)})`;
     });
-    return `set ${name} to ${shownValue(value)} on ${groups.join(' and ')}`;
+    const follower = name === 'requirepass' ? ', with the masterauth of the default user' : '';
+    return `set ${name} to ${shownValue(value)} on ${groups.join(' and ')}${follower}${rewrite ? ', and save it' : ''}`;
   },
   needs: nodesOf,
   whyNot: none,

@@ -91,6 +91,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
     ['cluster-node-timeout', '15', 5, 'milliseconds'],
     ['masterauth', 'sesame', 5, 'would refuse the login'],
     ['maxmemory', '', 2, 'needs a number'],
+    ['repl-timeout', '1', 5, 'must exceed'],
     ['port', '1', 2, 'belongs to one node'],
     ['maxmemroy', '1', 2, 'Did you mean maxmemory?'],
     ['hz', 'many', 1, 'Nothing was changed'],
@@ -208,11 +209,21 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
       code: 0,
       text: expect.stringContaining('can stop replication'),
     });
+    expect((await set('masterauth', 'typo')).all).toContain('add the password to the user repl');
     await first.call('ACL', 'DELUSER', 'repl');
     expect((await sync({ prune: true })).code).toBe(5);
     expect([(await set('requirepass', 'other')).code, await valuesOf(nodes, 'masterauth')]).toEqual([
       0,
       ['sesame'],
     ]);
+  });
+
+  it('does not open the cluster from a node that has lost its password', async () => {
+    await setUser(nodes, 'default >other');
+    await setUser([first], 'default nopass');
+    expect(await sync(loginWith('other'))).toMatchObject({
+      code: 5,
+      text: expect.stringContaining('Anyone could'),
+    });
   });
 });

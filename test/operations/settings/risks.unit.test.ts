@@ -9,6 +9,8 @@ it.each([
   ['requirepass', '', { requirepass: 'old', 'protected-mode': 'yes' }, 'refuse other hosts'],
   ['stop-writes-on-bgsave-error', 'YES', { save: '60 1' }, 'snapshot failed'],
   ['cluster-require-full-coverage', 'yes', {}, 'unassigned'],
+  ['cluster-preferred-endpoint-type', 'hostname', {}, 'no hostname'],
+  ['maxmemory-clients', '10', {}, 'means bytes'],
   ['tls-cluster', 'yes', {}, 'unreachable'],
   ['min-replicas-to-write', '0', { 'min-replicas-to-write': '1000000' }, 'cutover'],
 ])('refuses %s "%s"', (name, value, present, text) => {
