@@ -47,6 +47,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(['a\nb', 'a\\x0ab', '\xc3\xa9', '\xff']);
     expect(await lines('keys')).toEqual(['\\xc3\\xa9', '\\xff', 'a\\\\x0ab', 'a\\x0ab']);
     for (const name of await lines('keys')) expect(await lines(`keys --match ${name}`)).toEqual([name]);
+    expect(await lines('keys --match [\\x62-\\xff]*')).toEqual(['\\xc3\\xa9', '\\xff']);
     const document = await json('keys');
     expect(document).toMatchObject({ ok: true, count: 4, mayRepeat: false });
     expect(document.keys).toContainEqual({ key: 'é', database: 0 });
@@ -60,6 +61,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     expect(await lines(`keys --count --node ${seed}`)).toEqual([
       String(await cluster.masters[0]?.call('DBSIZE')),
     ]);
+    expect(await run('keys --database 99')).toMatchObject({ code: 2 });
     expect(await run('keys --type sortedset')).toMatchObject({ code: 2 });
   });
 

@@ -11,7 +11,7 @@ import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import type { DeleteKeys } from '../../plan/steps/delete-keys.ts';
 import { masterNamed } from '../../survey/named-node.ts';
-import { KeyScan, mayRepeatWarning } from '../../transfer/live/key-scan.ts';
+import { KeyScan, mayRepeatWarning, requireDatabase } from '../../transfer/live/key-scan.ts';
 import { openClusterOf } from '../../transfer/live/open.ts';
 import { sizesOf } from '../../transfer/live/read-keys.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
@@ -53,6 +53,7 @@ async function measure(
 ): Promise<Pick<DeleteKeys, 'keys' | 'bytes' | 'examples'>> {
   const data = await openClusterOf(chosen.nodes, context);
   try {
+    await requireDatabase(data, chosen.filter);
     const scan = new KeyScan(data, chosen, context);
     const examples: string[] = [];
     const byDatabase: number[] = [];

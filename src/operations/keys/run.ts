@@ -10,7 +10,7 @@ import type { KeyReport } from '../../plan/key-reports.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
-import { KeyScan, mayRepeatWarning } from '../../transfer/live/key-scan.ts';
+import { KeyScan, mayRepeatWarning, requireDatabase } from '../../transfer/live/key-scan.ts';
 import { openDataSet } from '../../transfer/live/open.ts';
 import { accepted } from '../../transfer/live/read-keys.ts';
 import { retryOn } from '../../transfer/live/retry-unavailable.ts';
@@ -50,6 +50,7 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
         : await masterNamed(pool, await surveySettled(context, seeds, untilJoined()), node);
     const data = await openDataSet(seeds, context);
     try {
+      await requireDatabase(data, filter);
       const scan = new KeyScan(data, { filter, inSlots: master?.slots }, context);
       const result =
         biggest !== undefined || byPrefix ? await measure(scan, data, context) : yield* list(scan, context);

@@ -18,7 +18,7 @@ type Flags = FlagsOf<typeof Pace.flags>;
 
 export class Pace extends TribCommand {
   static override group = { name: 'slots', position: 4 } as const;
-  static override summary = 'Show, pause or throttle running slot moves.';
+  static override summary = 'Show, pause or throttle running moves and deletions.';
   static override description =
     'Finds every trib that is changing the cluster, on any machine. Without flags it shows these jobs; with flags it changes how fast they move keys.\n\nOn the terminal of the job, keys do the same: p pauses and continues, + and - change the rate, > and < the maximum pause.\n\nAn atomic migration that has begun cannot be slowed down: --pause and --max-load apply between migrations.';
   static override usage = 'pace HOST:PORT';

@@ -1,8 +1,12 @@
 /** Finds the keys that pass a filter, on several masters at once and through failovers, and reports the progress. */
+
+import { NoSuchDatabase } from '../../client/node-client.ts';
 import type { Context } from '../../context/context.ts';
+import { TribError } from '../../core/errors.ts';
 import { interleave } from '../../core/interleave.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { withBytes } from '../../protocol/text/byte-pattern.ts';
 import type { KeyName } from '../write/entries.ts';
 import type { Answer, DataSet } from './data-set.ts';
 import { KeyLister } from './list-keys.ts';
@@ -105,11 +109,12 @@ export class KeyScan {
   }
 }
 
-/** Reads \xNN as that byte, so that a printed name can be used in a pattern. */
-function withBytes(pattern: string): string {
-  return pattern.replace(/\\(?:x([\da-fA-F]{2})|.)/gs, (escaped, hex) =>
-    hex === undefined ? escaped : `\\${String.fromCharCode(Number.parseInt(hex, 16))}`,
-  );
+/** A wrong number must not look like an empty database. Throws a TribError ("usage") if no master has it. */
+export async function requireDatabase({ shards, pool }: DataSet, { database }: KeyFilter): Promise<void> {
+  if (!database) return;
+  const results = await Promise.allSettled(shards.map((shard) => pool.at(shard).in(database).connect()));
+  if (results.every((result) => result.status === 'rejected' && result.reason instanceof NoSuchDatabase))
+    throw new TribError('usage', `The cluster has no database ${database}.`);
 }
 
 export const mayRepeatWarning =

@@ -1,0 +1,24 @@
+import { expect, it } from 'vitest';
+import { withBytes } from '../../src/protocol/text/byte-pattern.ts';
+import { globMatches } from '../../src/protocol/text/glob.ts';
+
+const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code));
+const ends = String.raw`\x00 \x2a \x2d \x5b \x5c \x5d \x5e a \x7F \x80 \xff`.split(' ');
+
+it('selects the same bytes as a regular expression, alone and in classes', () => {
+  const ranges = ends.flatMap((low, at) => ends.slice(at).map((high) => `${low}-${high}`));
+  const classes = [...ends, ...ranges].flatMap((part) => [`[${part}]`, `[^${part}]`, `[0-3${part}\\]z]`]);
+  for (const pattern of [...ends, ...classes]) {
+    const [glob, expected] = [withBytes(pattern), new RegExp(pattern)];
+    expect(
+      bytes.filter((one) => globMatches(glob, one)),
+      pattern,
+    ).toEqual(bytes.filter((one) => expected.test(one)));
+  }
+});
+
+it('reads no range outside a class, and leaves other escapes alone', () => {
+  expect(globMatches(withBytes(String.raw`\[\x61-\x63][ab]\x61-c`), '[a-c]ba-c')).toBe(true);
+  for (const pattern of String.raw`\\x41 [\\x41] [\a-c] [a- \xZZ a*?[^b-d]`.split(' '))
+    expect(withBytes(pattern)).toBe(pattern);
+});
