@@ -108,7 +108,7 @@ function opening(user: string, source: Setup, target: Setup): Objection[] {
   if (!isOpenOn(source) || isOpenOn(target)) return [];
   const message = `Anyone could log in as the user ${user}, which has no password on ${nameOfRef(source.node)}.`;
   const remedy =
-    'Choose another node with --from. If you mean it, run ACL SETUSER default on nopass with trib call first.';
+    "Copy from a node that has the password. To remove it on purpose, set requirepass to '' with trib config set.";
   return [user === 'default' ? { outcome: 'refused', message, remedy } : { outcome: 'warning', message }];
 }
 

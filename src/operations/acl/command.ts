@@ -12,7 +12,7 @@ import { aclDiff, aclSync } from './run.ts';
 const syncFlags = {
   from: string({ summary: 'The node whose users are right: its address or ID.', helpValue: 'NODE' }),
   prune: boolean({ summary: 'Delete the users that this node lacks.' }),
-  rewrite: boolean({ summary: 'On nodes without an aclfile, save the users in the configuration file.' }),
+  rewrite: boolean({ summary: 'Also save the configuration file of each node.' }),
   'dry-run': planFlags['dry-run'],
   plan: planFlags.plan,
 };

@@ -8,7 +8,7 @@ import { replicasFirst } from '../config/plan.ts';
 export interface UsersRequest {
   /** Delete the users that the source lacks. */
   readonly prune?: boolean | undefined;
-  /** Nodes without an aclfile save the users in their configuration file. */
+  /** Also save the configuration files, which have masterauth, and the users of nodes without an aclfile. */
   readonly rewrite?: boolean | undefined;
 }
 
@@ -23,13 +23,16 @@ export function planAclSync(
     const differing = [...source.users.keys()].filter(
       (name) => userDifference(name, source, setup).length > 0,
     );
-    const otherFile = rewrite && setup.info.get('config_file') ? 'config' : 'none';
+    const [withAclFile, without] =
+      rewrite && setup.info.get('config_file')
+        ? (['both', 'config'] as const)
+        : (['aclfile', 'none'] as const);
     return {
       node: setup.node,
       add: differing.filter((name) => !setup.users.has(name)),
       replace: differing.filter((name) => setup.users.has(name)),
       remove: prune ? [...setup.users.keys()].filter((name) => !source.users.has(name)) : [],
-      save: settingOf(setup, 'aclfile') ? 'aclfile' : otherFile,
+      save: settingOf(setup, 'aclfile') ? withAclFile : without,
     };
   });
   const hasWork = targets.some((target) => commandsFor(target).length > 0);

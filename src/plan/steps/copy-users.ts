@@ -8,8 +8,8 @@ export interface UserChanges {
   readonly add: readonly string[];
   readonly replace: readonly string[];
   readonly remove: readonly string[];
-  /** The file in which the node saves its users. */
-  readonly save: 'aclfile' | 'config' | 'none';
+  /** The file in which the node saves its users. Beside an aclfile, the configuration file has the masterauth that fits them. */
+  readonly save: 'aclfile' | 'config' | 'both' | 'none';
 }
 
 export interface CopyUsers {
@@ -24,7 +24,9 @@ export function commandsFor({ add, replace, remove, save }: UserChanges): string
     ...(add.length + replace.length + remove.length > 0 ? ['acl|setuser'] : []),
     // A rollback deletes the users that were added.
     ...(add.length + remove.length > 0 ? ['acl|deluser'] : []),
-    ...{ aclfile: ['acl|save'], config: ['config|rewrite'], none: [] }[save],
+    ...{ aclfile: ['acl|save'], config: ['config|rewrite'], both: ['acl|save', 'config|rewrite'], none: [] }[
+      save
+    ],
   ];
 }
 
@@ -44,7 +46,7 @@ export const copyUsersKind: StepKind<CopyUsers> = {
         add: texts,
         replace: texts,
         remove: texts,
-        save: v.picklist(['aclfile', 'config', 'none']),
+        save: v.picklist(['aclfile', 'config', 'both', 'none']),
       }),
     ),
   }),

@@ -8,7 +8,9 @@ import { versionOf } from '../../protocol/text/server-replies.ts';
 import { askSetup, partsForUsers } from '../../survey/setups.ts';
 import { type Change, changeAllOrNone, saveAll } from './all-or-none.ts';
 
-const saveCommands = { aclfile: ['ACL', 'SAVE'], config: ['CONFIG', 'REWRITE'] };
+const aclSave = ['ACL', 'SAVE'];
+const rewrite = ['CONFIG', 'REWRITE'];
+const saveCommands = { aclfile: [aclSave], config: [rewrite], both: [aclSave, rewrite], none: [] };
 
 export async function copyUsers(step: CopyUsers, context: Context): Promise<'done'> {
   const source = await askSetup(context.pool, step.source, partsForUsers);
@@ -29,9 +31,7 @@ export async function copyUsers(step: CopyUsers, context: Context): Promise<'don
     // Last, because it closes the connections of these users.
     ...targets.flatMap(({ setup, remove }) => changesOf(remove, source, setup)),
   ];
-  const saves = targets.flatMap(({ node, save }) =>
-    save === 'none' ? [] : { node, command: saveCommands[save] },
-  );
+  const saves = targets.flatMap(({ node, save }) => saveCommands[save].map((command) => ({ node, command })));
   if (await changeAllOrNone(changes, context)) await saveAll(saves, context);
   return 'done';
 }

@@ -225,5 +225,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
       code: 5,
       text: expect.stringContaining('Anyone could'),
     });
+    expect((await set('requirepass', '', loginWith('other'))).code).toBe(0);
+    expect((await sync()).code).toBe(0);
   });
 });

@@ -1,5 +1,5 @@
 /** Settings and users on servers of different versions, with their files. */
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { aclDiff, aclSync, configDiff, configSet } from '../../../src/index.ts';
@@ -88,5 +88,9 @@ for (const engines of [
       const from = await cluster.member(1).id();
       const { text } = await ended(aclSync({ seeds, from, dryRun: true, ...loginWith('new') }));
       expect(text).toContain('set masterauth with --rewrite');
+      await onAll(cluster.members, 'CONFIG', 'SET', 'masterauth', 'unsaved');
+      expect((await ended(aclSync({ seeds, from, rewrite: true, ...loginWith('new') }))).code).toBe(0);
+      const [, file = ''] = /config_file:(.*)/.exec(await cluster.member(0).text('INFO', 'server')) ?? [];
+      expect(readFileSync(file, 'utf8')).toContain('unsaved');
     });
   });
