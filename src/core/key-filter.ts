@@ -24,6 +24,12 @@ export function checkedFilter({ match, exclude, database, type, noTtl }: KeyFilt
       `--type takes ${coreTypes.join(', ')} or the type of a module, not "${type}".`,
     );
   refuseEmptyPatterns({ match, exclude });
+  // Servers accept it, and take the rest of the pattern for one character.
+  const unclosed = [match ?? [], exclude ?? []]
+    .flat()
+    .find((pattern) => /\[[^\]]*$/.test(pattern.replace(/\\./gs, '')));
+  if (unclosed !== undefined)
+    throw new TribError('usage', `The pattern ${unclosed} lacks a ]. For the character [ itself, write \\[.`);
   return { match, exclude, database, type, noTtl };
 }
 

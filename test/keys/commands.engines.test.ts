@@ -127,6 +127,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       code: 2,
       stderr: expect.stringContaining('repeat --match or --exclude'),
     });
+    expect(await run('delete-keys --match * --exclude [a* --yes')).toMatchObject({ code: 2 });
     const asked = await run('delete-keys --match a', { input: 'no\n', env: { REDISCLI_CLUSTER_YES: '1' } });
     expect(asked.stdout).toMatch(/^Delete all keys that match a \(1 key, \d+ \w+\), such as:\n {4}- a\n/);
     expect(await size()).toBe(2);
@@ -139,6 +140,10 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     await set(['key:0']);
     const file = join(dir, 'plan.json');
     await trib(['delete-keys', seed, '--match', 'key:*', '--dry-run', '--plan', file]);
+    expect(await trib(['apply', file, `redis://${seed}/2`, '--yes'])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('every database'),
+    });
     await set(numbered('key:', 13));
     expect(await trib(['apply', file, '--yes'])).toMatchObject({ code: 5 });
     expect(await size()).toBe(13);
@@ -177,6 +182,21 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     const left = await size();
     await run('resume --yes');
     expect([await size(), left > 0]).toEqual([left, true]);
+  });
+
+  it('says that forgetting a resumed deletion does not stop it', async () => {
+    await set(numbered('key:', 300));
+    await signalled(
+      ['delete-keys', seed, '--match', '*', '--rate', '10', '--yes'],
+      'SIGTERM',
+      async () => (await size()) < 300,
+    );
+    const left = await size();
+    await signalled(['resume', seed, '--yes'], 'SIGKILL', async () => {
+      if ((await size()) === left) return false;
+      expect(JSON.stringify(await run('resume --forget'))).toContain('is still running trib delete-keys');
+      return true;
+    });
   });
 
   it('obeys trib pace, and is resumed after kill -9', async () => {

@@ -28,6 +28,7 @@ import { parsePlan } from '../../plan/plan-file.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { sameAddress } from '../../protocol/text/addresses.ts';
 import { askSecret } from '../config/ask-secret.ts';
+import { refuseOtherDatabase } from '../delete-keys/other-database.ts';
 import { endingEarlierSyncs } from '../import/earlier-syncs.ts';
 import { restartMeansOf } from '../restart/exec.ts';
 import { parseTopologyFile } from '../topology/file.ts';
@@ -82,6 +83,7 @@ export class Apply extends TribCommand {
     const plan = parsePlan(text);
     const ofTopologies = ['prune', 'plan', 'allow-few-masters', ...Object.keys(moveFlags)];
     refuseFlags(given, ofTopologies, `--FLAG only works with topology files, and ${file} is a plan`);
+    refuseOtherDatabase(plan, others);
     await applyPlan({ file, plan }, flags, await this.session(flags, ...(await clustersOfPlan(plan, named))));
   }
 }

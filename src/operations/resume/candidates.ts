@@ -5,12 +5,14 @@ import type { Unfinished } from '../../cli/journal.ts';
 import { type Left, leftOf, unmovedSlots } from '../../cli/left-of-plan.ts';
 import { ifFailed } from '../../client/command.ts';
 import type { Topology } from '../../cluster/topology.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
 import { TribError } from '../../core/errors.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import { followFailovers } from '../../plan/follow-failovers.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { type Address, type Endpoint, formatAddress } from '../../protocol/text/addresses.ts';
 import { surveyCluster } from '../check/run.ts';
+import { changePace } from '../pace/run.ts';
 
 /** A plan compared with the current cluster. */
 export interface Candidate extends Unfinished {
@@ -78,6 +80,17 @@ export async function besideTheirClusters(
       return beside(entry, isSame ? topology : undefined);
     }),
   );
+}
+
+/** What runs in the one cluster of these plans, as far as it tells. Another process may have resumed them. */
+export async function jobsBeside(
+  [first]: readonly Candidate[],
+  accessFor: (plan: Plan) => Promise<Access>,
+): Promise<readonly RunningJob[]> {
+  if (first?.left === undefined) return [];
+  const { cluster, connection } = await accessFor(first.plan);
+  const seeds = cluster.seeds.length > 0 ? cluster.seeds : addressesIn(first.plan);
+  return changePace({ seeds, ...connection }).catch(ifFailed([]));
 }
 
 export function changesPassword({ steps }: Plan): boolean {

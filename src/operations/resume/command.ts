@@ -11,15 +11,25 @@ import { restartFlags } from '../../cli/restart-flags.ts';
 import { impliedCluster, noCluster, parseCluster } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { sourceFlags } from '../../cli/source-flags.ts';
+import { writeWarning } from '../../cli/views/marks.ts';
 import { capital } from '../../cli/views/terminal/text.ts';
 import { roughly } from '../../context/jobs/job-text.ts';
+import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan } from '../apply/command.ts';
-import { besideTheirClusters, type Candidate, changesPassword, isDone, ofCluster } from './candidates.ts';
+import { refuseOtherDatabase } from '../delete-keys/other-database.ts';
+import {
+  besideTheirClusters,
+  type Candidate,
+  changesPassword,
+  isDone,
+  jobsBeside,
+  ofCluster,
+} from './candidates.ts';
 
 /** Older plans need confirmation: the operator may have abandoned them. */
 const maxAgeWithoutConfirmationMs = 24 * 3600 * 1000;
@@ -69,12 +79,14 @@ export class Resume extends TribCommand {
     if (flags.forget) {
       if (found.length === 0) throw nothingToResume([], seeds.length > 0);
       if (seeds.length === 0 && found.length > 1) throw severalPlans(found);
-      return forget(found, journal, session);
+      const jobs = await jobsBeside(found, seeds.length === 0 ? accessFor : async () => session);
+      return forget(found, jobs, journal, session);
     }
     const done = found.filter(isDone);
     for (const { file } of done) journal.remove(file);
     const left = found.filter((candidate) => !isDone(candidate));
     const chosen = await choose(left, done, flags, session, seeds.length > 0);
+    refuseOtherDatabase(chosen.plan, words);
     const isAsked = !(flags.yes || approvesAll(process.env));
     if (!isAsked && !flags['dry-run']) refuseSurprise(chosen);
     if (session.mode === 'human') session.write(`Unfinished: ${describe(chosen)}\n`);
@@ -85,12 +97,22 @@ export class Resume extends TribCommand {
   }
 }
 
-function forget(found: readonly Candidate[], journal: Journal, session: Session): void {
+function forget(
+  found: readonly Candidate[],
+  jobs: readonly RunningJob[],
+  journal: Journal,
+  session: Session,
+): void {
   for (const { file } of found) journal.forget(file);
   const deleted = found.map(({ plan }) => plan.operation);
   if (session.mode === 'human')
     session.write(`Deleted plans: ${deleted.join(', ')}. The cluster was not changed.\n`);
   else session.write(`${JSON.stringify({ ok: true, deleted })}\n`);
+  for (const { operation, host, pid } of jobs) {
+    if (!deleted.some((name) => name === operation)) continue;
+    const text = `Process ${pid} on ${host} is still running trib ${operation}. Deleting a plan does not stop it: end that process.`;
+    writeWarning(text, session);
+  }
 }
 
 /** The plan to finish. Scripts that name a cluster get the latest plan for it; `left` begins with that. */
