@@ -387,7 +387,7 @@ export class NodeClient {
     if (mayRenew && (await credentials.renew?.(password)))
       return this.#authenticate(connection, credentials, timeoutMs, false);
     const ofChange = this.#options.nextPassword
-      ? ' After an interruption, give the same new password as before.'
+      ? ' If only some nodes have the new password, log in with the old one and set the same new one.'
       : '';
     throw new TribError('auth', `${formatAddress(this.address)} refused the password (${reply.code}).`, {
       hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
