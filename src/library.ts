@@ -3,6 +3,7 @@
 import { tlsSettings } from './client/tls.ts';
 import type { TribEvent } from './context/events.ts';
 import type { SeededOptions } from './context/options.ts';
+import { membersOf } from './engine/with-context.ts';
 import { aclDiff as runAclDiff, aclSync as runAclSync } from './operations/acl/run.ts';
 import { addNode as runAddNode } from './operations/add-node/run.ts';
 import { backup as runBackup } from './operations/backup/run.ts';
@@ -61,23 +62,28 @@ function withSeeds<Options extends SeededOptions>(
   };
 }
 
+/** Keeps the methods and getters of options that are an instance of a class, which `withSeeds` ignores. */
+function withMembers<Options extends object>(operation: Operation<Options>): Operation<Options> {
+  return (options) => operation(membersOf(options));
+}
+
 function inDatabaseOfUrl<Options extends { readonly seeds: unknown; readonly database?: number | undefined }>(
   operation: Operation<Options>,
 ): Operation<Options> {
   return async function* (options) {
     const words = [options.seeds].flat().filter((seed) => typeof seed === 'string');
-    yield* operation({ ...options, database: chosenDatabase(words, options.database) });
+    yield* operation({ ...membersOf(options), database: chosenDatabase(words, options.database) });
   };
 }
 
-export const aclDiff = withSeeds(runAclDiff);
-export const aclSync = withSeeds(runAclSync);
+export const aclDiff = withMembers(withSeeds(runAclDiff));
+export const aclSync = withMembers(withSeeds(runAclSync));
 export const addNode = withSeeds(runAddNode);
 export const backup = withSeeds(runBackup);
 export const call = withSeeds(runCall);
 export const check = withSeeds(runCheck);
-export const configDiff = withSeeds(runConfigDiff);
-export const configSet = withSeeds(runConfigSet);
+export const configDiff = withMembers(withSeeds(runConfigDiff));
+export const configSet = withMembers(withSeeds(runConfigSet));
 export const surveyCluster = withSeeds(runSurveyCluster);
 export const delNode = withSeeds(runDelNode);
 export const deleteKeys = inDatabaseOfUrl(withSeeds(runDeleteKeys));

@@ -136,6 +136,19 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     );
   });
 
+  it('obeys options that are getters of a class', async () => {
+    await set(['a', 'b']);
+    class Options {
+      seeds = seed;
+      match = '*';
+      get exclude() {
+        return 'a';
+      }
+    }
+    for await (const _ of deleteKeys(new Options()));
+    expect(await size()).toBe(1);
+  });
+
   it('refuses a saved plan that far more keys match by now', async () => {
     await set(['key:0']);
     const file = join(dir, 'plan.json');

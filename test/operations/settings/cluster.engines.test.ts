@@ -67,6 +67,21 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
       expect((await set('hz', '10')).text).not.toContain('instead');
     });
 
+  it('obeys options that are getters of a class', async () => {
+    class Options {
+      seeds = first.address;
+      name = 'hz';
+      value = '20';
+      get dryRun() {
+        return true;
+      }
+    }
+    expect([(await ended(trib.configSet(new Options()))).code, await valuesOf(nodes, 'hz')]).toEqual([
+      0,
+      ['10'],
+    ]);
+  });
+
   it('keeps a value that somebody has set since the plan', async () => {
     const ran = await set('hz', '20', {}, () => first.call('CONFIG', 'SET', 'hz', '30'));
     expect([ran.code, await valuesOf(nodes, 'hz')]).toEqual([1, ['30', '10']]);
@@ -198,7 +213,7 @@ describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
     expect(await count('sync_full')).toBe(full);
   });
 
-  it('leaves the login of a user of replication alone, and does not prune it', async () => {
+  it('leaves the login of a replication user alone, and does not prune it', async () => {
     await setUser(nodes, 'repl on >sesame +psync +replconf +ping');
     expect((await set('masteruser', 'repl')).code).toBe(0);
     expect(await set('requirepass', 'other')).toMatchObject({
