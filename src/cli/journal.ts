@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
-import { nodeById, type Topology } from '../cluster/topology.ts';
+import type { Topology } from '../cluster/topology.ts';
 import { TribError } from '../core/errors.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
@@ -18,7 +18,6 @@ import { nodesInPlan } from '../plan/assess.ts';
 import type { Plan } from '../plan/plan.ts';
 import { parsePlan, serialisePlan } from '../plan/plan-file.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
-import type { KeepRules } from '../plan/steps/keep-rules.ts';
 import { stepsOf } from '../plan/steps/kinds.ts';
 import { sameAddress } from '../protocol/text/addresses.ts';
 import { folderOfTrib } from './home-folders.ts';
@@ -113,17 +112,6 @@ export class Journal {
     return this.unfinished().filter(
       (other) => other.file !== file && nodesInPlan(other.plan).some(({ id }) => ids.has(id)),
     );
-  }
-
-  /** Unfinished plans that list compaction rules of this cluster. */
-  withRules(topology: Topology): Unfinished[] {
-    const ofCluster = ({ masters }: KeepRules): boolean => masters.some(({ id }) => nodeById(topology, id));
-    return this.unfinished().filter(({ plan }) => stepsOf(plan.steps, 'keep-rules').some(ofCluster));
-  }
-
-  hasDeletionIn(topology: Topology): boolean {
-    const steps = this.unfinished().flatMap(({ plan }) => stepsOf(plan.steps, 'delete-keys'));
-    return steps.some(({ nodes }) => nodes.some(({ id }) => nodeById(topology, id)));
   }
 
   /** Removes older plans about the same slots, restarts or setting, and older deletions: the new plan supersedes them. */

@@ -3,12 +3,10 @@
  * sets the exit code. If the operation ends early, the output says what is left and how to continue.
  */
 
-import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
-import { advice } from '../core/advice.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
 import type { WaitForNodesOptions } from '../engine/wait-for-nodes.ts';
@@ -16,6 +14,7 @@ import type { Plan } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { messageWithAccess, plainMessage } from './advised-access.ts';
 import { Asker } from './ask.ts';
+import { EarlierRuns } from './earlier-runs.ts';
 import { approvesAll } from './environment.ts';
 import { type ChangeFlags, changeOptionsOf } from './flags.ts';
 import { Interrupts } from './interrupts.ts';
@@ -61,13 +60,13 @@ export class Runner {
   readonly #setup: Setup;
   readonly #pace = new Pace(undefined, systemClock);
   readonly #journal = new Journal();
+  readonly #earlierRuns = new EarlierRuns(this.#journal);
   readonly #record: RunRecord;
   readonly #interrupts: Interrupts;
   #view: View = { show() {}, pause() {} };
   /** How long the operator took to answer. */
   #answerMs = 0;
   #hasGivenWay = false;
-  #surveyed: Topology | undefined;
   /** Shown last, where a success would be read. */
   readonly #doubts: string[] = [];
   #howToContinue: readonly string[] = [];
@@ -122,7 +121,7 @@ export class Runner {
         if (event.type === 'planned') this.#nameProfile();
         record.saw(event);
         if (event.type === 'checked') this.checked = event.topology;
-        const earlier = [...this.#unfinishedRules(event), ...this.#unfinishedDeletion(event)];
+        const earlier = this.#earlierRuns.warningsBefore(event, record.planFile);
         for (const shown of [...earlier, ...this.#toShow(event)]) view.show(shown);
       }
     } catch (error) {
@@ -160,26 +159,6 @@ export class Runner {
     if (event.type !== 'giving-way' || event.nodes.length === 0 || this.#hasGivenWay) return [event];
     this.#hasGivenWay = true;
     return [note(givingWay(event)), event];
-  }
-
-  /** No server shows that rules were lost with an earlier run, so a success would hide it. */
-  #unfinishedRules({ type }: TribEvent): TribEvent[] {
-    const topology = this.#record.topology ?? this.checked;
-    if (type !== 'finished' || topology === undefined) return [];
-    if (this.#journal.withRules(topology).every(({ file }) => file === this.#record.planFile)) return [];
-    const message = `Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
-    return [warning(message)];
-  }
-
-  /** A deletion that finds no key has no plan, and so neither replaces an unfinished one nor waits for replicas. */
-  #unfinishedDeletion(event: TribEvent): TribEvent[] {
-    if (event.type === 'surveyed') this.#surveyed = event.topology;
-    const topology = this.#surveyed;
-    if (event.type !== 'finished' || event.operation !== 'delete-keys' || this.#record.topology !== undefined)
-      return [];
-    if (topology === undefined || !this.#journal.hasDeletionIn(topology)) return [];
-    const message = `An earlier deletion did not finish, so masters or replicas may still have its keys. To see its plan: ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
-    return [warning(message)];
   }
 
   /** Once, above the first plan. */

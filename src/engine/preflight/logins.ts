@@ -95,14 +95,14 @@ function judgeUsers(step: CopyUsers, all: readonly Setup[], ownUser: string): Ob
       ...(changes.save === 'aclfile' && dropsPassword(userOf(target.login), source, target)
         ? [unsavedLogin]
         : []),
-      ...changes.replace.flatMap((name) => opening(name, source, target)),
+      ...changes.replace.flatMap((name) => openLogin(name, source, target)),
       ...copied.flatMap((name) => newWrites(name, source, target)),
     ];
   });
 }
 
 /** A node that has lost its users in a restart has a default user without a password. */
-function opening(user: string, source: Setup, target: Setup): Objection[] {
+function openLogin(user: string, source: Setup, target: Setup): Objection[] {
   const isOpenOn = ({ users }: Setup): boolean =>
     ['on', 'nopass'].every((rule) => users.get(user)?.includes(rule));
   if (!isOpenOn(source) || isOpenOn(target)) return [];
@@ -116,7 +116,7 @@ function opening(user: string, source: Setup, target: Setup): Objection[] {
 const unsavedLogin: Objection = {
   outcome: 'warning',
   message:
-    'The user of replication loses a password. A node whose configuration file still has it as masterauth cannot replicate after a restart: set masterauth with --rewrite.',
+    'The replication user loses a password. A node whose configuration file still has it as masterauth cannot replicate after a restart: set masterauth with --rewrite.',
 };
 
 function dropsPassword(user: string, source: Setup, target: Setup): boolean {

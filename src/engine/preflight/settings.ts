@@ -100,7 +100,7 @@ const endpoint: Check = (_, after) =>
 
 const pings: Check = (_, after) =>
   Number(after('repl-timeout')) <= Number(after('repl-ping-replica-period')) &&
-  downtime('would drop idle links of replication: repl-timeout must exceed repl-ping-replica-period');
+  downtime('would drop idle replication links: repl-timeout must exceed repl-ping-replica-period');
 
 const clientMemory: Check = (_, after) => {
   const bytes = numberIn(after('maxmemory-clients'));

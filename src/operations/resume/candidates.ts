@@ -59,7 +59,7 @@ export async function ofCluster(
     throw error;
   });
   if (topology === undefined) return ofPassword.map((entry) => beside(entry, undefined));
-  const ids = new Set(topology?.nodes.map(({ id }) => id));
+  const ids = new Set(topology.nodes.map(({ id }) => id));
   return plans
     .filter(({ plan }) => nodesInPlan(plan).some(({ id }) => ids.has(id)))
     .map((entry) => beside(entry, topology));

@@ -1,7 +1,8 @@
 /** Says what the auxiliary data of a module in an RDB file holds, as far as that is possible without the module. Pure. */
 import { ByteReader } from '../../core/bytes.ts';
-import { type ModulePart, readModuleName, readModuleParts } from '../rdb/modules.ts';
+import { readModuleName } from '../rdb/modules.ts';
 import { INDEX_TYPE } from './known.ts';
+import { type Part, readParts } from './parts.ts';
 
 export interface AuxData {
   readonly type: string;
@@ -14,14 +15,14 @@ export function describeAux(body: Buffer): AuxData | undefined {
   const reader = new ByteReader(body);
   const type = readModuleName(reader);
   if (type === 'unknown') return { type };
-  const parts = readModuleParts(reader);
+  const parts = readParts(reader);
   // The first part is the server's: when to load the rest.
   parts.next();
   if (type === INDEX_TYPE) {
     const [count = 0, ...rest] = parts;
-    return count === 0 ? undefined : { type, indexes: indexNames(count, rest) };
+    return isEmpty(count) ? undefined : { type, indexes: indexNames(Number(count), rest) };
   }
-  for (const part of parts) if (part !== 0 && part !== '') return { type };
+  for (const part of parts) if (!isEmpty(part)) return { type };
   return undefined;
 }
 
@@ -29,16 +30,17 @@ export function describeAux(body: Buffer): AuxData | undefined {
  * The layout of an index changes with the release, but it begins with its name, flags, number of fields and first field.
  * Other parts can look the same, so the names count only if there are as many as the file declares.
  */
-function indexNames(count: ModulePart, parts: readonly ModulePart[]): string[] | undefined {
+function indexNames(count: number, parts: readonly Part[]): string[] | undefined {
   const isName = (at: number): boolean => String(parts[at]).endsWith('\0');
-  const isPositive = (at: number): boolean => typeof parts[at] === 'number' && parts[at] > 0;
+  const isNumber = (at: number): boolean => at < parts.length && !Buffer.isBuffer(parts[at]);
+  const isPositive = (at: number): boolean => isNumber(at) && Number(parts[at]) > 0;
   const begins = (at: number): boolean =>
-    isName(at) &&
-    isPositive(at + 1) &&
-    isPositive(at + 2) &&
-    isName(at + 3) &&
-    typeof parts[at + 4] === 'number';
+    isName(at) && isPositive(at + 1) && isPositive(at + 2) && isName(at + 3) && isNumber(at + 4);
   const names = parts.filter((_, at) => begins(at));
   if (!begins(0) || names.length !== count) return undefined;
-  return names.map((name) => Buffer.from(String(name).slice(0, -1), 'latin1').toString());
+  return names.map((name) => String(name).slice(0, -1));
+}
+
+function isEmpty(part: Part): boolean {
+  return Buffer.isBuffer(part) ? part.length === 0 : Number(part) === 0;
 }

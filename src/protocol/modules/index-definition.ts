@@ -40,14 +40,14 @@ type Words = (string | undefined)[];
 /** The arguments after the name of the index. Undefined if the reply has an option that is not known here. */
 export function definitionIn(reply: unknown): string[] | undefined {
   const info = new Map(pairsOf(reply));
-  const [rule, fields] = [pairsOf(info.get('index_definition')), listOf(info.get('attributes'))];
+  const [rule, fields] = [pairsOf(info.get('index_definition')), itemsOf(info.get('attributes'))];
   if (rule.length === 0 || fields.length === 0) return undefined;
   const words = [
     ...rule.flatMap(ruleWords),
-    ...listOf(info.get('index_options')).map((option) => indexOptions.find((one) => one === String(option))),
+    ...itemsOf(info.get('index_options')).map((option) => indexOptions.find((one) => one === String(option))),
     ...(info.has('stopwords_list') ? countedWords('STOPWORDS', info.get('stopwords_list')) : []),
     'SCHEMA',
-    ...fields.flatMap((field) => fieldWords(listOf(field).map(String))),
+    ...fields.flatMap((field) => fieldWords(itemsOf(field).map(String))),
   ];
   // Control characters and invalid UTF-8 would not survive a terminal.
   return words.every((word): word is string => word !== undefined && !/[\p{Cc}\ufffd]/u.test(word))
@@ -90,13 +90,13 @@ function vectorWords([algorithm, ...options]: [string, unknown][]): Words {
 }
 
 function countedWords(option: string, list: unknown): Words {
-  return [option, String(listOf(list).length), ...listOf(list).map(String)];
+  return [option, String(itemsOf(list).length), ...itemsOf(list).map(String)];
 }
 
-function listOf(reply: unknown): unknown[] {
+function itemsOf(reply: unknown): unknown[] {
   return Array.isArray(reply) ? reply : [];
 }
 
 function pairsOf(reply: unknown): [string, unknown][] {
-  return listOf(reply).flatMap((name, at, all) => (at % 2 === 0 ? [[String(name), all[at + 1]]] : []));
+  return itemsOf(reply).flatMap((name, at, all) => (at % 2 === 0 ? [[String(name), all[at + 1]]] : []));
 }

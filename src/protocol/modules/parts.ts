@@ -23,15 +23,14 @@ export function moduleTypeOf(object: RawObject | undefined): string | undefined 
 export class Parts {
   /** Of the module's encoding. */
   readonly version: number;
-  readonly all: Part[] = [];
+  readonly all: readonly Part[];
   at = 0;
 
   /** Throws BytesError. */
   constructor({ body }: RawObject) {
     const reader = new ByteReader(body);
     this.version = Number(readLength64(reader) & VERSION_MASK);
-    for (let kind = readLength(reader); kind !== moduleParts.eof; kind = readLength(reader))
-      this.all.push(readPart(reader, kind));
+    this.all = [...readParts(reader)];
   }
 
   integer(): bigint {
@@ -54,6 +53,12 @@ export class Parts {
     this.at += count;
     return this.all.slice(this.at - count, this.at);
   }
+}
+
+/** Reads up to the end mark. Throws BytesError. */
+export function* readParts(reader: ByteReader): Generator<Part, void> {
+  for (let kind = readLength(reader); kind !== moduleParts.eof; kind = readLength(reader))
+    yield readPart(reader, kind);
 }
 
 function readPart(reader: ByteReader, kind: number): Part {

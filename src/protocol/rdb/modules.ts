@@ -41,20 +41,6 @@ export function skipModuleAux(reader: ByteReader): void {
   while (!skipModulePart(reader, readString));
 }
 
-/** A string is latin1. Large integers lose their precision. */
-export type ModulePart = number | string;
-
-/** Reads the parts up to the end mark. Throws BytesError. */
-export function* readModuleParts(reader: ByteReader): Generator<ModulePart, void> {
-  for (let part = readLength(reader); part !== moduleParts.eof; part = readLength(reader)) {
-    if (part === moduleParts.string) yield readString(reader);
-    else if (part === moduleParts.float) yield reader.bytes.readFloatLE(reader.take(4));
-    else if (part === moduleParts.double) yield reader.bytes.readDoubleLE(reader.take(8));
-    else if (part === moduleParts.signed || part === moduleParts.unsigned) yield readLength(reader);
-    else throw new BytesError(`unknown part ${part} in module data`);
-  }
-}
-
 const NAME_LENGTH = 9;
 const NAME_CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 /** The lowest 10 bits of the id are the version of the module's encoding. */

@@ -83,7 +83,7 @@ for (const engines of [
       expect(new Set(await onAll(cluster.members, 'AUTH', 'new'))).toEqual(new Set(['OK']));
     });
 
-    it('warns that a configuration file may have a password of replication that it removes', async () => {
+    it('warns that a configuration file may have a replication password that it removes', async () => {
       await cluster.member(0).call('ACL', 'SETUSER', 'default', '>former');
       const from = await cluster.member(1).id();
       const { text } = await ended(aclSync({ seeds, from, dryRun: true, ...loginWith('new') }));

@@ -1,0 +1,45 @@
+/** Warns at the end of a run of unfinished plans that its success would hide. */
+import { seedsOf } from '../cluster/remedy.ts';
+import { nodeById, type Topology } from '../cluster/topology.ts';
+import { type TribEvent, warning } from '../context/events.ts';
+import { advice } from '../core/advice.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import type { Journal } from './journal.ts';
+
+export class EarlierRuns {
+  readonly #journal: Journal;
+  readonly #seen: Partial<Record<'planned' | 'checked' | 'surveyed', Topology>> = {};
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+  }
+
+  /** Call this for every event. `ownFile`: the plan of this run. */
+  warningsBefore(event: TribEvent, ownFile: string | undefined): TribEvent[] {
+    if (event.type === 'planned' || event.type === 'checked' || event.type === 'surveyed')
+      this.#seen[event.type] = event.topology;
+    if (event.type !== 'finished') return [];
+    return [...this.#ofRules(ownFile), ...(event.operation === 'delete-keys' ? this.#ofDeletion() : [])];
+  }
+
+  /** No server shows that compaction rules were lost with an earlier run. */
+  #ofRules(ownFile: string | undefined): TribEvent[] {
+    const topology = this.#seen.planned ?? this.#seen.checked;
+    if (topology === undefined) return [];
+    const others = this.#journal.unfinished().filter(({ file }) => file !== ownFile);
+    const steps = others.flatMap(({ plan }) => stepsOf(plan.steps, 'keep-rules'));
+    if (!steps.some(({ masters }) => masters.some(({ id }) => nodeById(topology, id)))) return [];
+    const message = `Time series may lack their compaction rules, because an earlier run did not finish. Only its plan has them: ${advice`trib resume ${seedsOf(topology)}`}`;
+    return [warning(message)];
+  }
+
+  /** A deletion that finds no key has no plan, and so neither replaces an unfinished one nor waits for replicas. */
+  #ofDeletion(): TribEvent[] {
+    const { surveyed: topology, planned } = this.#seen;
+    if (topology === undefined || planned !== undefined) return [];
+    const steps = this.#journal.unfinished().flatMap(({ plan }) => stepsOf(plan.steps, 'delete-keys'));
+    if (!steps.some(({ nodes }) => nodes.some(({ id }) => nodeById(topology, id)))) return [];
+    const message = `An earlier deletion did not finish, so masters or replicas may still have its keys. To see its plan: ${advice`trib resume ${seedsOf(topology)} --dry-run`}`;
+    return [warning(message)];
+  }
+}
