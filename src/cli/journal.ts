@@ -101,6 +101,10 @@ export class Journal {
       .flatMap((file) => (isUnderWay(file) ? [] : (readable(file) ?? [])));
   }
 
+  hasRunningPlan(): boolean {
+    return this.#files().some(isUnderWay);
+  }
+
   /** Files that are damaged, or that another version has written. */
   unreadable(): string[] {
     return this.#files().filter((file) => !isUnderWay(file) && readable(file) === undefined);

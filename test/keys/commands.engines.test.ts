@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -212,6 +212,20 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     });
   });
 
+  it('does not choose a stopped deletion among several plans', async () => {
+    await set(['a']);
+    const env = { XDG_STATE_HOME: dir };
+    mkdirSync(join(dir, 'trib'));
+    const savedAs = (name: string) => ['--dry-run', '--plan', join(dir, 'trib', name)];
+    await trib(['config', 'set', seed, 'hz', '20', ...savedAs('1.json')]);
+    await trib(['delete-keys', seed, '--match', 'a', ...savedAs('2.json')]);
+    expect(await run('resume --yes', { env })).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('keys that match a'),
+    });
+    expect(await size()).toBe(1);
+  });
+
   it('obeys trib pace, and is resumed after kill -9', async () => {
     await set([...numbered('key:', 300), 'kept']);
     const login = await addUser(rightsOfManual);
@@ -223,6 +237,7 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
         expect((await json(`pace --pause ${login}`)).jobs).toMatchObject([
           { operation: 'delete-keys', limits: { paused: true } },
         ]);
+        expect((await run('resume --forget')).stderr).toContain('still running a plan');
         for (const less of ['-pubsub', 'resetchannels'])
           expect(await run(`pace ${await addUser(`${rightsOfManual} ${less}`)}`)).toMatchObject({ code: 4 });
         return true;

@@ -18,7 +18,8 @@ import type { RunningJob } from '../../context/jobs/messages.ts';
 import { advice, commandLine } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Plan } from '../../plan/plan.ts';
+import { describeStep, type Plan } from '../../plan/plan.ts';
+import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { applyPlan, clustersOfPlan } from '../apply/command.ts';
 import { refuseOtherDatabase } from '../delete-keys/other-database.ts';
@@ -38,7 +39,7 @@ export class Resume extends TribCommand {
   static override group = { name: 'repair', position: 2 } as const;
   static override summary = 'Finish an interrupted operation.';
   static override description =
-    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
+    'trib saves every plan on this machine before the first change and deletes it when it is done. After a crash, a lost connection or Ctrl-C, this command shows when a plan was started and what is left of it, and finishes it. With HOST:PORT, only plans for that cluster count. If there are several plans, you choose one; in a script, they are listed and the exit code is 2. With HOST:PORT and --yes the latest runs, unless one of them deletes keys.\n\nWith --yes, a plan is refused (exit code 5) if it was started more than 24 hours ago or if other slots have changed owners since, unless it left slots half moved. "trib apply FILE" runs it anyway.\n\nIf a plan no longer fits the cluster, nothing is changed and the exit code is 5.';
   static override usage = 'resume [HOST:PORT]';
   static override examples = [
     '<%= config.bin %> resume',
@@ -76,6 +77,7 @@ export class Resume extends TribCommand {
       );
     const found =
       seeds.length === 0 ? await besideTheirClusters(all, accessFor) : await ofCluster(all, seeds, session);
+    if (found.length === 0 && journal.hasRunningPlan()) throw onlyRunning();
     if (flags.forget) {
       if (found.length === 0) throw nothingToResume([], seeds.length > 0);
       if (seeds.length === 0 && found.length > 1) throw severalPlans(found);
@@ -127,7 +129,9 @@ async function choose(
   if (first === undefined) throw nothingToResume(done, isNamed);
   if (others.length === 0) return first;
   const asker = new Asker(session);
-  if (isNamed && (flags.yes || approvesAll(process.env))) return first;
+  // A deletion may have been stopped because its pattern was wrong.
+  const hasDeletion = left.some(({ plan }) => plan.operation === 'delete-keys');
+  if (isNamed && !hasDeletion && (flags.yes || approvesAll(process.env))) return first;
   if (!asker.onTerminal || flags.yes) throw severalPlans(left);
   const choices = left.map((candidate) => ({ name: describe(candidate), value: candidate.file }));
   const file = await asker.one('Which plan do you want to finish?', choices);
@@ -140,12 +144,18 @@ function nothingToResume(done: readonly Candidate[], isNamed: boolean): TribErro
   return new TribError('usage', 'There is nothing to resume.', { hint: [...finished, what].join('\n') });
 }
 
+function onlyRunning(): TribError {
+  return new TribError('usage', 'There is nothing to resume.', {
+    hint: `A trib on this machine is still running a plan. To see or pause the jobs of a cluster: ${advice`trib pace HOST:PORT`}`,
+  });
+}
+
 function severalPlans(found: readonly Candidate[]): TribError {
   const list = found.map(
     (candidate) => `  ${advice`trib apply ${candidate.file}`}\n    # ${describe(candidate)}`,
   );
   return new TribError('usage', `${found.length} plans are unfinished. Choose one.`, {
-    hint: `${list.join('\n')}\nTo delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
+    hint: `${list.join('\n')}\nThese commands run the plans. To drop one plan, delete its file.\nTo delete the plans of a cluster: ${advice`trib resume HOST:PORT --forget`}`,
   });
 }
 
@@ -173,6 +183,9 @@ function refuseSurprise(candidate: Candidate): void {
 function describe(candidate: Candidate): string {
   const { left, plan } = candidate;
   if (changesPassword(plan)) return `${nameOf(candidate)}: a change of the password`;
+  const [deletion] = stepsOf(plan.steps, 'delete-keys');
+  if (deletion)
+    return `${nameOf(candidate)}: ${describeStep(deletion)} in the cluster of ${formatAddress(plan.seed)}`;
   if (left === undefined) return `${nameOf(candidate)}: ${formatAddress(plan.seed)} does not answer`;
   const { slots, slotsOfPlan, steps } = left;
   const what =
