@@ -64,7 +64,8 @@ describeOnRedis7('trib create', (redis7) => {
       const [first = ''] = addresses;
       const words = ['create', ...addresses, '--replicas', '1'];
       expect((await trib([...words, '--dry-run'])).stdout).toContain(`assign slots 0-5460 to ${first}\n`);
-      expect(await trib([...words, '--yes'])).toMatchObject({ code: 0, stderr: '' });
+      const created = await trib([...words, '--yes']);
+      expect(created, created.stdout).toMatchObject({ code: 0, stderr: '' });
       expect(await send(first, 'SET', 'b', 'in slot 3300')).toBe('OK');
     },
   );

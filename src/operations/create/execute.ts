@@ -2,6 +2,7 @@
 
 import { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
+import { stateOf } from '../../cluster/node-state.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
@@ -19,6 +20,7 @@ import { survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
 const announcedTimeoutMs = 2000;
+const loadingTimeoutMs = 5000;
 
 /** Ends with a "finished" event. */
 export async function* runCreatePlan(
@@ -35,7 +37,13 @@ export async function* runCreatePlan(
   }
   // Nodes may announce addresses that trib cannot reach, such as behind NAT, so use the given ones.
   const given = nodesInPlan(plan).map(({ address }) => address);
-  const made = await survey(context.pool, [plan.seed, ...given]);
+  // A new replica loads the empty snapshot of its master for a moment, which is no error.
+  const made = await poll(() => survey(context.pool, [plan.seed, ...given]), {
+    clock: context.clock,
+    timeoutMs: loadingTimeoutMs,
+    pauseMs: 20,
+    until: (now) => now.nodes.every((node) => stateOf(now, node) !== 'loading'),
+  });
   if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
     await untilWritable(made, context);
   const findings = findProblems(made);
