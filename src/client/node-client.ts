@@ -10,12 +10,14 @@ import { TribError } from '../core/errors.ts';
 import { growing, retry } from '../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
+import { hasBug, hasTrait } from '../protocol/text/releases.ts';
 import {
   hasNoSuchDatabase,
   isAuthArityError,
   isMaxClients,
   isSentinelInfo,
   needsNoPassword,
+  versionOf,
 } from '../protocol/text/server-replies.ts';
 import { Allowance } from './allowance.ts';
 import {
@@ -36,7 +38,7 @@ import type { SocksProxy } from './proxy.ts';
 export interface ClientOptions extends DialOptions {
   /** The database to select on every connection. Default: 0. */
   readonly database?: number;
-  /** Reads do not count as use of a key for LRU and LFU, where the server allows that. */
+  /** Reads do not count as use of a key for LRU and LFU, where that is safe. Only for clients that write no keys. */
   readonly noTouch?: boolean;
   readonly credentials: Credentials | undefined;
   /** While the password is being changed: the new one, for nodes that refuse that of `credentials`. */
@@ -322,7 +324,7 @@ export class NodeClient {
       );
     });
     if (database !== 0) await this.#select(connection, database, timeoutMs);
-    if (noTouch) await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);
+    if (noTouch) await stopTouching(connection, timeoutMs);
     if (this.#closed) connection.close();
     this.#connection = connection;
     this.#link.connection = connection;
@@ -393,4 +395,12 @@ export class NodeClient {
       hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
     });
   }
+}
+
+/** Leaves the connection as it is unless the server names a release that is known to be safe. */
+async function stopTouching(connection: Connection, timeoutMs: number): Promise<void> {
+  const [reply] = await connection.send([['INFO', 'server']], timeoutMs);
+  const version = versionOf(parseInfo(String(reply)));
+  if (hasTrait(version, 'no-touch') && !hasBug(version, 'crashes-with-no-touch'))
+    await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);
 }

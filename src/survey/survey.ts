@@ -225,5 +225,5 @@ async function askAll(
 
 /** The version that decides how migrations are listed: bundled nodes do it like Valkey 9. */
 function migrationVersion(view: NodeView): ServerVersion {
-  return view.isBundled ? { brand: 'valkey', major: 9, minor: 0 } : versionFrom(view);
+  return view.isBundled ? { brand: 'valkey', major: 9, minor: 0, patch: 0 } : versionFrom(view);
 }

@@ -11,7 +11,7 @@ import { defaultMoveOptions } from '../../plan/plan.ts';
 import { masterNamed } from '../../survey/named-node.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
 import { KeyScan, mayRepeatWarning, requireDatabase } from '../../transfer/live/key-scan.ts';
-import { openDataSet } from '../../transfer/live/open.ts';
+import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { accepted } from '../../transfer/live/read-keys.ts';
 import { retryOn } from '../../transfer/live/retry-unavailable.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -48,7 +48,7 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
       node === undefined
         ? undefined
         : await masterNamed(pool, await surveySettled(context, seeds, untilJoined()), node);
-    const data = await openDataSet(seeds, context);
+    const data = await openDataSet(seeds, context, forReading(context.pool));
     try {
       await requireDatabase(data, filter);
       const scan = new KeyScan(data, { filter, inSlots: master?.slots }, context);

@@ -23,7 +23,7 @@ import { listFiles } from '../../transfer/backup/list-files.ts';
 import { validateFiles } from '../../transfer/backup/validate-files.ts';
 import { clocksBetween, clockWarnings } from '../../transfer/clock-warnings.ts';
 import { emptyDatabase } from '../../transfer/live/from-db.ts';
-import { openDataSet } from '../../transfer/live/open.ts';
+import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { Scope } from '../../transfer/live/scope.ts';
 import { compareBackup } from './compare-backup.ts';
 import { compareLive } from './compare-live.ts';
@@ -59,7 +59,7 @@ export function verify(options: VerifyOptions): AsyncGenerator<TribEvent, void> 
     try {
       if ('dir' in source) await withBackup(source.dir, findings, context);
       else {
-        const request = { source, fromMaster, target: seeds, scope };
+        const request = { source, fromMaster, target: seeds, scope, readsOnly: true };
         await withEnds(request, context, (ends) => withSource(ends, findings, context));
       }
     } catch (error) {
@@ -111,7 +111,10 @@ async function withBackup(dir: string, findings: Findings, context: Context & Ve
   const { partial = false } = context;
   const listing = await listFiles(dir, partial);
   const choice = new Choice(context);
-  const ends = { target: await openDataSet(context.seeds, context), scope: choice.scope };
+  const ends = {
+    target: await openDataSet(context.seeds, context, forReading(context.pool)),
+    scope: choice.scope,
+  };
   try {
     const files = await validateFiles(listing, {
       partial,

@@ -7,6 +7,7 @@ export interface ServerVersion {
   readonly brand: 'redis' | 'valkey';
   readonly major: number;
   readonly minor: number;
+  readonly patch: number;
 }
 
 type Trait =
@@ -29,6 +30,8 @@ type Trait =
   /** INFO with several sections: Redis 7.0 (server.c genInfoSectionDict). */
   | 'info-sections'
   | 'names-slot-counters'
+  /** CLIENT NO-TOUCH: Redis 7.2. */
+  | 'no-touch'
   /** CLIENT PAUSE with WRITE: Redis 6.2. */
   | 'pauses-writes'
   | 'replicates-setslot'
@@ -46,6 +49,11 @@ type Trait =
 
 /** Known bugs that trib works around. A later release is assumed to have a bug until its row says that it is fixed. */
 type Bug =
+  /**
+   * The server crashes if a connection with CLIENT NO-TOUCH names a key of a migrating slot, or wakes a blocked client
+   * (db.c lookupKey; redis#14415, valkey#2347). Observed on Redis 8.0.6 and Valkey 8.1.1.
+   */
+  | 'crashes-with-no-touch'
   /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
   | 'doubts-slot-owners'
   /**
@@ -65,7 +73,7 @@ type Bug =
   | 'keeps-foreign-offset';
 
 interface Release {
-  readonly since: readonly [major: number, minor: number];
+  readonly since: readonly [major: number, minor: number, patch?: number];
   /** Version of its files and DUMP payloads (RDB_VERSION in rdb.h). */
   readonly rdb: number;
   /** The tests run on this release. */
@@ -94,26 +102,32 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       since: [7, 2],
       rdb: 11,
       tested: true,
-      adds: ['gossips-forgotten-nodes'],
+      adds: ['gossips-forgotten-nodes', 'no-touch'],
       fixes: ['doubts-slot-owners'],
     },
     { since: [7, 4], rdb: 12, tested: true },
-    { since: [8, 0], rdb: 12, tested: true, adds: ['uses-extension-4'] },
+    { since: [8, 0], rdb: 12, tested: true, adds: ['uses-extension-4'], bugs: ['crashes-with-no-touch'] },
     {
       since: [8, 4],
       rdb: 12,
       adds: ['atomic-migration', 'hides-unowned-keys'],
       bugs: ['drops-refused-imports'],
     },
-    { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'] },
+    { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'], fixes: ['crashes-with-no-touch'] },
     { since: [8, 8], rdb: 14, tested: true },
   ],
   valkey: [
     {
       since: [7, 2],
       rdb: 11,
-      adds: ['announces-taken-slots', 'gossips-forgotten-nodes', 'info-sections', 'pauses-writes'],
-      bugs: ['keeps-foreign-offset'],
+      adds: [
+        'announces-taken-slots',
+        'gossips-forgotten-nodes',
+        'info-sections',
+        'no-touch',
+        'pauses-writes',
+      ],
+      bugs: ['crashes-with-no-touch', 'keeps-foreign-offset'],
     },
     {
       since: [8, 0],
@@ -122,14 +136,19 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       fixes: ['keeps-foreign-offset'],
     },
     { since: [8, 1], rdb: 11, tested: true, adds: ['uses-extension-4'] },
-    { since: [9, 0], rdb: 80, adds: ['atomic-migration'] },
+    { since: [9, 0], rdb: 80, adds: ['atomic-migration'], fixes: ['crashes-with-no-touch'] },
     { since: [9, 1], rdb: 80, tested: true },
   ],
 };
 
-/** Negative if the version is older than the release. */
-function compare({ major, minor }: ServerVersion, { since }: Release): number {
+/** Negative if the version belongs to an older series, such as 7.2, than the release. */
+function compareSeries({ major, minor }: ServerVersion, { since }: Release): number {
   return major - since[0] || minor - since[1];
+}
+
+/** Negative if the version is older than the release. */
+function compare(version: ServerVersion, release: Release): number {
+  return compareSeries(version, release) || version.patch - (release.since[2] ?? 0);
 }
 
 /** The releases up to a version, the latest first. */
@@ -157,9 +176,9 @@ export function newestRdbVersion(brand: ServerVersion['brand']): number {
 }
 
 export function isTested(version: ServerVersion): boolean {
-  return releases[version.brand].some((release) => release.tested && compare(version, release) === 0);
+  return releases[version.brand].some((release) => release.tested && compareSeries(version, release) === 0);
 }
 
 export function isNewerThanKnown(version: ServerVersion): boolean {
-  return releases[version.brand].every((release) => compare(version, release) > 0);
+  return releases[version.brand].every((release) => compareSeries(version, release) > 0);
 }

@@ -196,8 +196,8 @@ export function versionOf(info: InfoFields): ServerVersion {
 
 /** Parses "9.1.2". */
 export function versionFrom({ version, brand = 'redis' }: Server): ServerVersion {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return { brand, major, minor };
+  const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => Number.parseInt(part, 10) || 0);
+  return { brand, major, minor, patch };
 }
 
 /**

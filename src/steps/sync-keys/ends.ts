@@ -6,7 +6,7 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { noSuchDatabase } from '../../transfer/live/from-db.ts';
-import { openDataSet } from '../../transfer/live/open.ts';
+import { forReading, openDataSet } from '../../transfer/live/open.ts';
 import { retryUnavailable } from '../../transfer/live/retry-unavailable.ts';
 import type { Scope } from '../../transfer/live/scope.ts';
 import { hintForSource, poolOfSource } from '../import-keys/source.ts';
@@ -24,13 +24,20 @@ export interface SourceAddress {
   readonly fromMaster?: string | undefined;
 }
 
+interface EndsRequest extends SourceAddress {
+  readonly target: readonly Address[];
+  readonly scope: Scope;
+  /** No key of the target is written. */
+  readonly readsOnly?: boolean;
+}
+
 /** The caller closes it. Throws a TribError. */
 export function openSource(
   { source, fromMaster }: SourceAddress,
   context: Context,
   fromDb = 0,
 ): Promise<DataSet> {
-  const pool = poolOfSource(context.pool, context);
+  const pool = forReading(poolOfSource(context.pool, context));
   return openDataSet(source, context, pool, fromMaster, fromDb).catch((cause: unknown) => {
     if (!(cause instanceof TribError) || cause.hint === undefined) throw cause;
     const hint = hintForSource(cause.hint);
@@ -46,14 +53,18 @@ export function openSource(
 
 /** Throws a TribError ("unsafe") if both ends are the same, "usage" if the source lacks the chosen database. */
 export async function withEnds<T>(
-  request: SourceAddress & { readonly target: readonly Address[]; readonly scope: Scope },
+  request: EndsRequest,
   context: Context,
   use: (ends: Ends) => Promise<T>,
 ): Promise<T> {
   const source = await openSource(request, context, request.scope.selection.fromDb);
   let target: DataSet | undefined;
   try {
-    target = await openDataSet(request.target, context);
+    target = await openDataSet(
+      request.target,
+      context,
+      request.readsOnly ? forReading(context.pool) : context.pool,
+    );
     refuseSame(source, target);
     await refuseLackingDatabase(source, context);
     return await use({ source, target, scope: request.scope });

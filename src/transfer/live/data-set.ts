@@ -272,8 +272,7 @@ export class DataSet {
 }
 
 function poolLike({ options, clock, directory }: ClientPool): ClientPool {
-  // Reading every key would otherwise erase what a cache knows about their use.
-  return new ClientPool({ ...options, retryTimeoutMs: 0, noTouch: true }, clock, directory);
+  return new ClientPool({ ...options, retryTimeoutMs: 0 }, clock, directory);
 }
 
 function requestOf({ db, key }: KeyName, commands: readonly Command[]): Request {

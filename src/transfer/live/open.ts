@@ -1,11 +1,19 @@
 /** Opens a DataSet and makes its first survey. */
 import type { Peer } from '../../client/peer.ts';
-import type { ClientPool } from '../../client/pool.ts';
+import { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { OnlyBalancer } from '../../survey/addresses.ts';
 import { DataSet } from './data-set.ts';
 import { retryUnavailable } from './retry-unavailable.ts';
+
+/**
+ * The settings for a data set that is only read. Reading every key would otherwise erase what a cache knows about their
+ * use.
+ */
+export function forReading({ options, clock, directory }: ClientPool): ClientPool {
+  return new ClientPool({ ...options, noTouch: true }, clock, directory);
+}
 
 /** Waits for a failover in progress. The caller closes it. Throws a TribError. */
 export async function openDataSet(
