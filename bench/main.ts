@@ -12,6 +12,7 @@ import { keysRows } from './keys.ts';
 import { largeClusterRows } from './large-cluster.ts';
 import { printHead, printRows, type Row } from './measure.ts';
 import { nodeSpeed } from './node-speed.ts';
+import { openSlotRows } from './open-slots.ts';
 import { rdbRows } from './rdb.ts';
 import { rebalanceRows } from './rebalance.ts';
 import { redis8Rows } from './redis8.ts';
@@ -30,6 +31,7 @@ const groups: Readonly<Record<string, () => Promise<Row[]>>> = {
   reshard: reshardRows,
   pause: clientPauseRows,
   share: shareRows,
+  'open-slots': openSlotRows,
   'share-atomic': atomicShareRows,
   'share-copy': copyShareRows,
   rebalance: rebalanceRows,

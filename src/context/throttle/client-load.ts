@@ -1,4 +1,4 @@
-/** Computes from INFO commandstats how much of a master's time trib and other clients have used. Pure. */
+/** Computes from INFO commandstats how much of a master's time trib and other clients have used, and for what. Pure. */
 import { type CommandStats, commandStats, type InfoFields } from '../../protocol/text/info.ts';
 
 /**
@@ -33,18 +33,52 @@ export function usageBetween(
   own: { has(command: string): boolean },
 ): Usage {
   const [ours, others] = [countersOf(undefined), countersOf(undefined)];
+  for (const [command, { requests, executedMs }] of countersBetween(before, after)) {
+    const sum = notOfApplications.has(command) || own.has(command) ? ours : others;
+    sum.requests += requests;
+    sum.executedMs += executedMs;
+  }
+  const isLoad = others.requests >= least.requests || others.executedMs >= least.ms;
+  return { othersMs: isLoad ? msOf(others) : 0, ownMs: msOf(ours) };
+}
+
+/** What other clients ask of a master. An open slot makes commands with several keys fail. */
+export type Traffic = 'none' | 'single keys' | 'several keys';
+
+/** Commands that show no application: they name no key, or trib's own checks send them. */
+const notOfKeys: ReadonlySet<string> = new Set(
+  'dump echo monitor pexpiretime ping psubscribe pttl publish role scan subscribe type unsubscribe'.split(
+    ' ',
+  ),
+);
+/** Most other commands take several keys only at times, which the count of TRYAGAIN then shows. */
+const ofSeveralKeys = ['mget', 'mset', 'msetnx'];
+
+/** Like `usageBetween`, with INFO errorstats too. One request is enough. */
+export function trafficBetween(
+  before: InfoFields,
+  after: InfoFields,
+  own: { has(command: string): boolean },
+): Traffic {
+  const sent = [...countersBetween(before, after)]
+    .filter(([name, { requests }]) => requests > 0 && !notOfApplications.has(name) && !notOfKeys.has(name))
+    .flatMap(([name]) => (own.has(name) ? [] : name));
+  const refusals = after.get('errorstat_TRYAGAIN');
+  if (refusals !== undefined && refusals !== before.get('errorstat_TRYAGAIN')) return 'several keys';
+  if (sent.some((name) => ofSeveralKeys.includes(name))) return 'several keys';
+  return sent.length > 0 ? 'single keys' : 'none';
+}
+
+/** By command; one for each of its subcommands. */
+function* countersBetween(before: InfoFields, after: InfoFields): Generator<[string, Counters]> {
   const earlier = commandStats(before);
   for (const [name, stats] of commandStats(after)) {
     const [command = ''] = name.split('|');
     const [now, former] = [countersOf(stats), countersOf(earlier.get(name))];
     // CONFIG RESETSTAT or a restart sets the counters back.
     const base = now.requests < former.requests ? countersOf(undefined) : former;
-    const sum = notOfApplications.has(command) || own.has(command) ? ours : others;
-    sum.requests += now.requests - base.requests;
-    sum.executedMs += now.executedMs - base.executedMs;
+    yield [command, { requests: now.requests - base.requests, executedMs: now.executedMs - base.executedMs }];
   }
-  const isLoad = others.requests >= least.requests || others.executedMs >= least.ms;
-  return { othersMs: isLoad ? msOf(others) : 0, ownMs: msOf(ours) };
 }
 
 interface Counters {

@@ -4,6 +4,8 @@ import type { Occupancy } from '../../client/occupancy.ts';
 import type { Clock } from '../../core/clock.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import type { InfoFields } from '../../protocol/text/info.ts';
+import type { Traffic } from './client-load.ts';
 import { type Stop, WatchedMaster, type Watcher } from './watched-master.ts';
 
 const longestRestMs = 2000;
@@ -32,6 +34,24 @@ export class Throttle {
   /** The lowest share of their time that trib takes on these masters, from 0 to 1. */
   shareOn(masters: readonly NodeClient[]): number {
     return Math.min(...masters.map(({ occupancy }) => this.#masters.get(occupancy)?.share ?? 1));
+  }
+
+  /** The most delicate traffic on these masters. With a `maxLoad` of 1, trib does not look for any. */
+  trafficOn(masters: readonly NodeClient[]): Traffic {
+    const seen = this.#watcher.maxLoad() < 1 ? masters.map((client) => this.#masterOf(client).traffic) : [];
+    return (['several keys', 'single keys'] as const).find((traffic) => seen.includes(traffic)) ?? 'none';
+  }
+
+  /** Takes the INFO of the preflight, so that even a light load is known before the first slot opens. */
+  noteStatistics(client: NodeClient, statistics: InfoFields): void {
+    const master = this.#masterOf(client);
+    master.noteStatistics(statistics);
+    master.forgiveDebt();
+  }
+
+  /** Resolves when `trafficOn` is up to date. Does not wait for a master that hangs. */
+  async lookAt(masters: readonly NodeClient[]): Promise<void> {
+    await Promise.all(masters.map((client) => this.#masterOf(client).look()));
   }
 
   /** Keeps commands that applications use too from counting as theirs, for some seconds. */

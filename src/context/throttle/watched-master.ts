@@ -3,7 +3,7 @@ import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Clock, delay, within } from '../../core/clock.ts';
 import { type InfoFields, parseInfo } from '../../protocol/text/info.ts';
-import { usageBetween } from './client-load.ts';
+import { type Traffic, trafficBetween, usageBetween } from './client-load.ts';
 import {
   type Control,
   decide,
@@ -15,6 +15,7 @@ import {
   withoutDebt,
 } from './controller.ts';
 
+const questions = ['commandstats', 'errorstats'].map((section) => ['INFO', section]);
 const sampleEveryMs = 100;
 /** At the start and while the share is falling, since clients wait until it is right. */
 const sampleSoonMs = 20;
@@ -24,6 +25,8 @@ const measureWithinMs = 500;
 const forgetAfterMs = 2500;
 /** After this time, a command that trib has stopped sending counts as client load again. */
 const ownForMs = 5000;
+/** A master counts as used for this long after the last request of an application. */
+const trafficLastsMs = 5000;
 
 /** Ends a rest, when it is read next. */
 export type Stop = Pick<AbortSignal, 'aborted'> | undefined;
@@ -42,6 +45,11 @@ export class WatchedMaster {
   readonly #own = new Map<string, number>();
   #control: Control;
   #sample: { readonly atMs: number; readonly statistics: InfoFields; readonly waitedMs: number } | undefined;
+  /** The latest statistics, also of the preflight. */
+  #statistics: InfoFields | undefined;
+  #trafficMs = Number.NEGATIVE_INFINITY;
+  /** Stays set, since TRYAGAIN becomes rare once trib has reacted to it. */
+  #hasSeenSeveralKeys = false;
   #sampling: Promise<void> | undefined;
   #nextSampleMs = 0;
   #measuredMs = Number.NEGATIVE_INFINITY;
@@ -64,6 +72,23 @@ export class WatchedMaster {
 
   get isInUse(): boolean {
     return this.#migrations > 0 || this.#nowMs - this.#usedMs < forgetAfterMs;
+  }
+
+  get traffic(): Traffic {
+    if (this.#nowMs - this.#trafficMs > trafficLastsMs) return 'none';
+    return this.#hasSeenSeveralKeys ? 'several keys' : 'single keys';
+  }
+
+  noteStatistics(statistics: InfoFields): void {
+    const traffic = trafficBetween(this.#statistics ?? statistics, statistics, this.#own);
+    this.#statistics = statistics;
+    if (traffic !== 'none') this.#trafficMs = this.#nowMs;
+    this.#hasSeenSeveralKeys ||= traffic === 'several keys';
+  }
+
+  /** Resolves when `traffic` is up to date. */
+  async look(): Promise<void> {
+    await within(this.#watcher.clock, measureWithinMs, this.#takeSample());
   }
 
   noteOwn(commands: Iterable<string>): void {
@@ -107,6 +132,7 @@ export class WatchedMaster {
       this.#usedMs = this.#nowMs;
       this.client.occupancy.addMs(weight * (this.#usedMs - startMs));
       this.#sample = undefined;
+      this.#statistics = undefined;
       this.#measuredMs = Number.NEGATIVE_INFINITY;
     }
   }
@@ -138,12 +164,12 @@ export class WatchedMaster {
   /** A master that does not answer keeps its share: the work itself deals with the failure. */
   #takeSample(): Promise<void> {
     this.#sampling ??= this.client
-      .pipeline([['INFO', 'commandstats']])
+      .pipeline(questions)
       .catch(ifFailed([]))
-      .then(([reply]) => {
+      .then((replies) => {
         this.#sampling = undefined;
         this.#nextSampleMs = this.#nowMs + sampleEveryMs;
-        if (Buffer.isBuffer(reply) && this.#migrations === 0) this.#add(parseInfo(reply.toString()));
+        if (Buffer.isBuffer(replies[0]) && this.#migrations === 0) this.#add(parseInfo(replies.join('\n')));
       });
     return this.#sampling;
   }
@@ -151,6 +177,7 @@ export class WatchedMaster {
   #add(statistics: InfoFields): void {
     const [before, share, atMs] = [this.#sample, this.share, this.#nowMs];
     const { occupancy } = this.client;
+    this.noteStatistics(statistics);
     this.#sample = { atMs, statistics, waitedMs: occupancy.waitedMs };
     if (before !== undefined) {
       const periodMs = Math.max(atMs - before.atMs, sampleSoonMs);

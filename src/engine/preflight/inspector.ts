@@ -56,7 +56,7 @@ export class Inspector {
 
   /** Throws a TribError if a server that answered the survey no longer does. */
   async inspect(plan: Plan, topology: Topology): Promise<Facts> {
-    const { pool } = this.#context;
+    const { pool, pace } = this.#context;
     const sources = poolOfSource(pool, this.#context);
     const external = new Map<string, Peer>();
     const connect: Connect = (end, purpose) =>
@@ -75,8 +75,11 @@ export class Inspector {
       if (plan.operation === 'import')
         for (const source of external.values()) await askSourceInfo(sources, source);
       const routes = await askRoutes(planned, answers, connect);
-      for (const { id, address, info } of serversOf(routes))
-        connect({ id, address }).allowance.limit = spareConnections(info);
+      for (const { id, address, info } of serversOf(routes)) {
+        const client = connect({ id, address });
+        client.allowance.limit = spareConnections(info);
+        if (id !== '') pace?.throttle.noteStatistics(client, info);
+      }
       const denialsOf = (flows: readonly Flow[]): Promise<Denial[]> =>
         askDenials(
           needsOf(present, flows, topology).filter(({ node }) => answers(node)),

@@ -17,12 +17,11 @@ import { refuseUnacceptable } from './acceptance.ts';
 import { type Closer, closingCommands } from './close.ts';
 import type { Ends, Stages } from './ends.ts';
 import { notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
-import { type Moved, moveFullSlots, type OpenableSlot } from './slot-stream.ts';
+import { type MoveParts, moveFullSlots, roundLimit, trafficOn } from './slot-rounds.ts';
+import type { Moved, OpenableSlot } from './slot-stream.ts';
 import { keysLost, keysRefused, whyStuck } from './stuck.ts';
 
-/** SETSLOT itself is cheap, but writing nodes.conf is not: a node writes it once per batch. */
-const emptyBatchSlots = 512;
-/** Opens the next batch while one is being closed. */
+/** On idle masters, opens the next batch while one is being closed. */
 const emptyBatchesAtOnce = 2;
 
 interface CountedSlot {
@@ -55,13 +54,16 @@ export async function moveStages(
     return drainer;
   };
 
+  const parts: MoveParts = { ends, closer, notify: 'setslot', drainerOf, moved };
+
   const late = await closer.closeTaken(stages.toClose, 'setslot');
   for (const slot of stages.toClose) if (!late.includes(slot)) moved(slot, 0);
 
-  const counted = Array.from(await countSlots(ends, stages.toMove, context), ([slot, keys]) => ({
-    slot,
-    keys,
-  }));
+  const [counts] = await Promise.all([
+    countSlots(ends, stages.toMove, context),
+    context.pace?.throttle.lookAt([ends.source, ends.target]),
+  ]);
+  const counted = Array.from(counts, ([slot, keys]) => ({ slot, keys }));
   await refuseUnacceptable(
     ends,
     counted.filter(({ keys }) => keys > 0).map(({ slot }) => slot),
@@ -74,18 +76,18 @@ export async function moveStages(
   const last = lastToMove(counted);
   const others = counted.filter((entry) => entry !== last);
   const empty = others.filter(({ keys }) => keys === 0).map(({ slot }) => slot);
-  const refilled = await moveEmptySlots(ends, closer, drainerOf, empty, context, moved);
+  const refilled = await moveEmptySlots(parts, empty, context);
   const full: OpenableSlot[] = [
     ...late.map((slot) => ({ slot, keys: 1, state: 'late' as const })),
     ...refilled.map((slot) => ({ slot, keys: 1, state: 'open' as const })),
     ...others.filter(({ keys }) => keys > 0).map((entry) => ({ ...entry, state: 'closed' as const })),
   ];
-  const stuck = await moveFullSlots(ends, closer, 'setslot', drainerOf, full, context, moved);
+  const stuck = await moveFullSlots(parts, full, context);
   // If any slot was moved, the last one is moved too, even after an interruption.
   if (last !== undefined && (done.size > 0 || !context.signal.aborted)) {
     const unsignalled = uninterruptible(context);
     const slots = [{ ...last, state: 'closed' as const }];
-    stuck.push(...(await moveFullSlots(ends, closer, 'gossip', drainerOf, slots, unsignalled, moved)));
+    stuck.push(...(await moveFullSlots({ ...parts, notify: 'gossip' }, slots, unsignalled)));
   }
   const lost = (await retakeLostSlots(ends, [...done.keys()])).filter((slot) => (done.get(slot) ?? 0) > 0);
   await notifyOthers(ends, [...done.keys()], context);
@@ -143,13 +145,11 @@ export async function countSlots(
 
 /** Returns slots that received keys before they were open. They are open now and must be drained. */
 async function moveEmptySlots(
-  ends: Ends,
-  closer: Closer,
-  drainerOf: () => Promise<SlotDrainer>,
+  parts: MoveParts,
   slots: readonly number[],
   context: StepContext,
-  moved: Moved,
 ): Promise<number[]> {
+  const { ends, closer, moved } = parts;
   const refilled: number[] = [];
   let next = 0;
   const moveBatches = async (): Promise<void> => {
@@ -157,7 +157,7 @@ async function moveEmptySlots(
       for (const end of [ends.source, ends.target]) await context.pace?.throttle.giveWay(end, context.signal);
       await context.pace?.untilContinued(context.signal);
       if (context.signal.aborted || next === slots.length) return;
-      const batch = slots.slice(next, next + emptyBatchSlots);
+      const batch = slots.slice(next, next + roundLimit(ends, context).slots);
       next += batch.length;
       await closer.ready();
       const answers = await openSlots(ends, batch, closingCommands(batch));
@@ -166,11 +166,12 @@ async function moveEmptySlots(
       refilled.push(...held);
       // The source may accept keys until it learns that the target owns the slot; move these at once.
       const states = late.map((slot) => ({ slot, keys: 1, state: 'late' as const }));
-      const stuck = await moveFullSlots(ends, closer, 'setslot', drainerOf, states, context, moved);
+      const stuck = await moveFullSlots(parts, states, context);
       if (stuck.length > 0) throw whyStuck(ends, stuck);
       for (const slot of batch) if (!unclosed.has(slot)) moved(slot, 0);
     }
   };
-  await allEnded(Array.from({ length: emptyBatchesAtOnce }, moveBatches));
+  const length = trafficOn(ends, context) === 'none' ? emptyBatchesAtOnce : 1;
+  await allEnded(Array.from({ length }, moveBatches));
   return refilled;
 }

@@ -3,7 +3,6 @@
  * commands, and closes drained slots in batches. Every opened slot is finished.
  */
 import { ReplyError } from '../../client/command.ts';
-import type { StepContext } from '../../context/context.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { OpenedKeys, SlotDrainer, SmallSlot } from '../../transfer/migrate/slot-drainer.ts';
@@ -42,37 +41,24 @@ interface ReadySlot extends OpenableSlot {
   readonly small?: SmallSlot | undefined;
 }
 
-/**
- * Moves the slots and calls `moved` for each. After an interruption, unopened slots are left. Returns stuck slots,
- * which stay open. Throws a TribError for other failures.
- */
-export async function moveFullSlots(
-  ends: Ends,
-  closer: Closer,
-  notify: NotifySource,
-  drainerOf: () => Promise<SlotDrainer>,
-  slots: readonly OpenableSlot[],
-  context: StepContext,
-  moved: Moved,
-): Promise<StuckSlot[]> {
-  if (slots.length === 0) return [];
-  // The number of slots to open depends on the load.
-  const opensSeveral = slots.filter(({ state }) => state === 'closed').length > 1;
-  const measuring = opensSeveral && context.pace?.throttle.measure([ends.source, ends.target]);
-  const [drainer] = await Promise.all([drainerOf(), measuring]);
-  return new SlotStream(ends, closer, notify, drainer, slots, context, moved).run();
+export interface StreamParts {
+  readonly ends: Ends;
+  readonly closer: Closer;
+  readonly notify: NotifySource;
+  readonly drainer: SlotDrainer;
+  readonly moved: Moved;
 }
 
-class SlotStream {
+export class SlotStream {
   readonly #ends: Ends;
   readonly #closer: Closer;
   readonly #notify: NotifySource;
-  readonly #context: StepContext;
+  readonly #mayOpen: () => boolean;
   readonly #moved: Moved;
   readonly #drainer: SlotDrainer;
   readonly #pending: OpenableSlot[];
   readonly #ready: ReadySlot[];
-  readonly #stuck: StuckSlot[] = [];
+  readonly #stuck: StuckSlot[];
   /** Number of keys moved out of each open slot. */
   readonly #keysMoved = new Map<number, number>();
   #drained: ReadySlot[] = [];
@@ -82,19 +68,18 @@ class SlotStream {
   #closing: Promise<void> | undefined;
   #failure: { readonly error: unknown } | undefined;
 
+  /** Slots that must stay open are added to `stuck`. */
   constructor(
-    ends: Ends,
-    closer: Closer,
-    notify: NotifySource,
-    drainer: SlotDrainer,
+    { ends, closer, notify, drainer, moved }: StreamParts,
     slots: readonly OpenableSlot[],
-    context: StepContext,
-    moved: Moved,
+    mayOpen: () => boolean,
+    stuck: StuckSlot[],
   ) {
     this.#ends = ends;
     this.#closer = closer;
     this.#notify = notify;
-    this.#context = context;
+    this.#mayOpen = mayOpen;
+    this.#stuck = stuck;
     this.#moved = moved;
     this.#drainer = drainer;
     this.#pending = slots.filter(({ state }) => state === 'closed');
@@ -103,12 +88,13 @@ class SlotStream {
     this.#openKeys = this.#ready.reduce((sum, { keys }) => sum + keys, 0);
   }
 
-  async run(): Promise<StuckSlot[]> {
+  /** Returns the slots that it was not allowed to open. Throws a TribError. */
+  async run(): Promise<OpenableSlot[]> {
     await Promise.all(Array.from({ length: lanes }, () => this.#lane()));
     await this.#opening;
     await this.#closing;
     if (this.#failure !== undefined) throw this.#failure.error;
-    return this.#stuck;
+    return this.#pending;
   }
 
   /** Drains one slot after another until none is left. */
@@ -173,20 +159,10 @@ class SlotStream {
     }
   }
 
-  get #stopped(): boolean {
-    return this.#failure !== undefined || this.#context.signal.aborted;
-  }
-
-  /** Commands with several keys can fail while their slot is open, so a slower move opens fewer slots. */
-  get #limitFactor(): number {
-    const share = this.#context.pace?.throttle.shareOn([this.#ends.source, this.#ends.target]) ?? 1;
-    if (share < 1) return Math.min(1, 2 * share);
-    return this.#closer.isReady ? 1 : moreAtFirst;
-  }
-
   #openAhead(): void {
-    if (this.#opening !== undefined || this.#stopped || this.#ready.length >= slotsOpenedAtOnce / 2) return;
-    const factor = this.#limitFactor;
+    if (!this.#mayOpen() || this.#opening !== undefined || this.#ready.length >= slotsOpenedAtOnce / 2)
+      return;
+    const factor = this.#closer.isReady ? 1 : moreAtFirst;
     const maxKeys = factor * maxOpenBatches * this.#drainer.batchKeys;
     const batch: OpenableSlot[] = [];
     for (;;) {

@@ -28,6 +28,8 @@ interface SenderEnds {
   readonly lost?: AbortController | undefined;
   /** The source has the keys in slots that it imports. */
   readonly sourceImports?: boolean | undefined;
+  /** True while the keys are not to wait for a rest. */
+  readonly hurries?: () => boolean;
 }
 
 /**
@@ -99,15 +101,8 @@ export class Sender {
     { next = [], prior = [] }: Partial<Beside> = {},
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
-    const { guards, emit, signal, pace } = this.#context;
-    // After a failover, clients miss the keys of open slots until the move has followed it.
-    const stop = {
-      get aborted() {
-        return signal.aborted || lost?.signal.aborted === true;
-      },
-    };
-    await pace?.throttle.giveWay(source, stop);
-    await pace?.throttle.giveWay(target, stop);
+    const { guards, emit, signal } = this.#context;
+    await this.giveWay(ends);
     const keys = ([] as Buffer[]).concat(...batches);
     const batch = { database: way.database ?? 0, keys };
     const migrate = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });
@@ -132,6 +127,18 @@ export class Sender {
       );
     }
     return replies;
+  }
+
+  async giveWay({ source, target, lost, hurries }: SenderEnds): Promise<void> {
+    const { signal, pace } = this.#context;
+    // After a failover, clients miss the keys of open slots until the move has followed it.
+    const stop = {
+      get aborted() {
+        return signal.aborted || lost?.signal.aborted === true || hurries?.() === true;
+      },
+    };
+    await pace?.throttle.giveWay(source, stop);
+    await pace?.throttle.giveWay(target, stop);
   }
 
   async #transmit(

@@ -70,6 +70,9 @@ export class SlotDrainer {
   readonly #context: StepContext;
   readonly #guard: SizeGuard;
   readonly #sender: Sender;
+  /** Keys do not wait until trib has waited this long for the source in total. */
+  #hurriesUntilMs = 0;
+  readonly #hurries = (): boolean => this.#ends.source.occupancy.waitedMs < this.#hurriesUntilMs;
 
   constructor(ends: DrainEnds, guard: SizeGuard, context: StepContext) {
     this.#ends = ends;
@@ -86,6 +89,25 @@ export class SlotDrainer {
   /** The most keys that the guard of the target accepts at once. */
   get #guardedKeys(): number {
     return this.#context.guards.of(this.#ends.target).maxBatchKeys;
+  }
+
+  /** Lets keys move without a rest, a rate limit or a pause, for that much of the source's time. */
+  hurry(ms: number): void {
+    this.#hurriesUntilMs = this.#ends.source.occupancy.waitedMs + ms;
+  }
+
+  /**
+   * Waits now for whatever would hold back `keys` keys, so that they can `hurry` once their slots are open. The rate
+   * limit still spreads keys that would take it more than a second. Throws a TribError.
+   */
+  async restBefore(keys: number, hurryMs: number): Promise<void> {
+    const { pace, signal, guards } = this.#context;
+    const fitsRate = keys <= (pace?.limits.keysPerSecond ?? keys);
+    await this.#sender.giveWay(this.#ends);
+    await pace?.pass(fitsRate ? keys : 0, signal);
+    const guard = guards.of(this.#ends.target);
+    if (guard.isCheckDue) await guard.check();
+    this.hurry(fitsRate ? hurryMs : 0);
   }
 
   /** True if `drainSmall` may take these slots together. */
@@ -117,7 +139,7 @@ export class SlotDrainer {
       const batches = slots.map(({ keys }) => keys);
       const all = ([] as Buffer[]).concat(...batches);
       if ((await this.#guard.fit(all)).now.length < all.length) return;
-      await pace?.pass(all.length, signal);
+      if (!this.#hurries()) await pace?.pass(all.length, signal);
       const replies = await this.#send(0, batches, moveOptions.replace);
       const refused: [SmallSlot, ReplyError][] = [];
       for (const [index, small] of slots.entries()) {
@@ -199,7 +221,7 @@ export class SlotDrainer {
     if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
     if (now.length === 0) return undefined;
     // After an interruption, open slots are finished without a rate limit.
-    if (await pace?.pass(now.length, signal)) renew();
+    if (!this.#hurries() && (await pace?.pass(now.length, signal))) renew();
     // Listing the remaining keys in the same pipeline saves a round trip.
     const listing = this.listKeys(slot, staying.size);
     const [reply = null, next = null] = await this.#send(database, [now], replace, [listing]);
@@ -230,7 +252,13 @@ export class SlotDrainer {
     const { stream, target, targetForSource, lost, targetServes } = this.#ends;
     const credentials = target.acceptedCredentials;
     const way = { target: targetForSource, credentials, database, replace };
-    const ends = { source: stream.in(database), target, lost, sourceImports: targetServes };
+    const ends = {
+      source: stream.in(database),
+      target,
+      lost,
+      sourceImports: targetServes,
+      hurries: this.#hurries,
+    };
     return this.#sender.send(ends, way, batches, { next });
   }
 

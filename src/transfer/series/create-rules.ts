@@ -17,6 +17,18 @@ export interface Family extends KeyName {
 /** "gap": created, but the source has dropped samples of the buckets that the rule has missed. */
 export type Outcome = 'absent' | 'present' | 'created' | 'gap';
 
+/** The script and its commands, which the statistics of a server count one by one. */
+export const commandsOfCreating = [
+  'EVAL',
+  'TS.ADD',
+  'TS.CREATERULE',
+  'TS.DEL',
+  'TS.DELETERULE',
+  'TS.GET',
+  'TS.INFO',
+  'TS.RANGE',
+];
+
 /** KEYS: the source, then the destinations. ARGV, for each: aggregator, bucket, alignment, first timestamp to compact. */
 const script = `
 local source = KEYS[1]

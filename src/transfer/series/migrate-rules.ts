@@ -8,7 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { crossesSlots } from '../../protocol/modules/compaction.ts';
 import { SERIES_TYPE } from '../../protocol/modules/known.ts';
 import type { KeyName } from '../write/entries.ts';
-import { createRules, type Family, familiesOf, rulesWith } from './create-rules.ts';
+import { commandsOfCreating, createRules, type Family, familiesOf, rulesWith } from './create-rules.ts';
 import { type AskSeries, onNode, rulesAround } from './read-rules.ts';
 import { aboutRules, missedSamples } from './texts.ts';
 
@@ -31,6 +31,7 @@ export async function migrateWithRules(
   if (transit === undefined) return migrate();
   const { source, sourceImports, target, database: db, keys } = batch;
   pace?.throttle.noteOwn(source, ['TYPE', 'TS.INFO']);
+  pace?.throttle.noteOwn(target, commandsOfCreating);
   const ask = onNode(source, sourceImports);
   const names = keys.map((key) => ({ db, key: key.latin1Slice() }));
   const series = await readRules(ask, names, transit, context);
