@@ -143,6 +143,12 @@ export class NodeClient {
     return this.#options.tls !== undefined;
   }
 
+  /** The run ID of the server that the next request reaches. Throws like `pipeline`. */
+  async runId(): Promise<string | undefined> {
+    if (this.#connection?.closed === false) return this.#connection.runId;
+    return (await (this.#lender ?? this).connect()).runId;
+  }
+
   /** Records the run ID in the last reply, so that the connection needs no further proof. */
   noteRunId(runId: string | undefined): void {
     if (this.#connection !== undefined) this.#connection.runId ??= runId;

@@ -7,6 +7,7 @@ import type { Random } from '../core/random.ts';
 import type { MoveOptions, Shard, Step } from '../plan/plan.ts';
 import type { ServerVersion } from '../protocol/text/server-replies.ts';
 import type { TribEvent } from './events.ts';
+import type { CrashWatch } from './guards/crash-watch.ts';
 import type { Guards } from './guards/guards.ts';
 import type { Job } from './jobs/job.ts';
 import type { OperationOptions } from './options.ts';
@@ -27,6 +28,7 @@ export interface Context extends OperationOptions {
   readonly jobId: string;
   /** Answers other trib processes once the run has claimed its nodes. */
   readonly job: Job;
+  readonly crashes: CrashWatch;
   /** Time since the operation began. */
   readonly elapsedMs: () => number;
 }

@@ -3,6 +3,7 @@ import type { Topology } from '../cluster/topology.ts';
 import { Channel } from '../context/channel.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
+import { CrashWatch } from '../context/guards/crash-watch.ts';
 import { Job } from '../context/jobs/job.ts';
 import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
 import { openPool } from '../context/open-pool.ts';
@@ -39,6 +40,7 @@ export async function* withContext<Options extends OperationOptions>(
     }
   } catch (error) {
     if (error instanceof Interrupted) throw new TribError('interrupted', 'Interrupted while waiting.');
+    if (error instanceof TribError) await context.crashes.afterFailure();
     throw hasBegun || topology === undefined ? error : await nameJobsIn(error, context, topology);
   } finally {
     left.abort();
@@ -105,6 +107,7 @@ function openContext<Options extends OperationOptions>(
     pace,
     job,
     jobId,
+    crashes: new CrashWatch(clock),
     signal,
     joinTimeoutMs,
     emit,

@@ -23,8 +23,7 @@ export class Reading {
     this.#scope = scope;
     this.#context = context;
     for (const data of sets)
-      data.beforeBatch = (master, commands) =>
-        context.pace?.throttle.giveWay(master, context.signal, commands);
+      data.giveWay = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
     this.total = scope.countIn(sets.flatMap(({ shards }) => shards));
   }
 

@@ -116,12 +116,13 @@ async function moveBetween(step: MoveSlots, unreported: SlotSet, context: StepCo
     await clearEarlierTasks(ends, context);
     // Clients of open slots are redirected to the target already.
     if (!stages.hasOpen) await untilTargetServes(ends.source, ends.target, context);
-    if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     // If a slot's owner has failed, the target considers the whole cluster down.
     if (stages.seenElsewhere.length > 0)
       await sendAll(ends.target, setSlots(stages.seenElsewhere, 'NODE', step.source.id));
     // A failover drops open states. Setting them again makes keys on the target reachable.
     if (stages.halfOpen.length > 0) await openSlots(ends, stages.halfOpen, []);
+    for (const end of [ends.source, ends.target]) await context.crashes.before(end);
+    if (dialect !== undefined) return await moveAtomically(dialect, ends, stages.toMove, context);
     ({ cleared } = await beginClearing(ends, step, context));
     return await moveStages(step, ends, stages, new Closer(ends, context, cleared), context);
   } finally {

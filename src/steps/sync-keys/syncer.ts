@@ -105,7 +105,7 @@ export class Syncer {
       this.#feeds = new Feeds(ends.source, saved?.feeds ?? [], listener, context.allowDataLoss === true);
     else this.#onGap(SlotSet.fromRanges(allSlots), undefined);
     for (const data of [ends.source, ends.target])
-      data.beforeBatch = (master, commands) =>
+      data.giveWay = (master, commands) =>
         this.isUrgent ? undefined : context.pace?.throttle.giveWay(master, context.signal, commands);
   }
 

@@ -10,6 +10,7 @@ import {
 import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
+import type { CrashWatch } from '../../context/guards/crash-watch.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -53,6 +54,7 @@ export class DataSet {
   /** Its requests fail at once if a node is gone. */
   readonly pool: ClientPool;
   readonly router = new KeyRouter(() => this.survey());
+  readonly #crashes: CrashWatch;
   readonly #find: Finder;
   #layout!: Layout;
   /** For each slot the nodes that may have its keys, and the last survey at which these changed. */
@@ -69,11 +71,11 @@ export class DataSet {
   /** Called before the replies of a master are used. May throw. */
   onRead: (position: Position) => void = () => {};
 
-  /** Awaited before keys are listed, read or written on a master, with the names of the commands. */
-  beforeBatch: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () =>
-    undefined;
+  /** Called by `beforeBatch`. */
+  giveWay: (master: NodeClient, commands: Iterable<string>) => Promise<void> | undefined = () => undefined;
 
-  private constructor(pool: ClientPool, find: Finder, fromDb: number) {
+  private constructor(pool: ClientPool, crashes: CrashWatch, find: Finder, fromDb: number) {
+    this.#crashes = crashes;
     this.fromDb = fromDb;
     this.pool = pool;
     this.#find = find;
@@ -82,13 +84,14 @@ export class DataSet {
   /** Opens its own connections, with the settings of `like`. Call `survey` next. Throws a TribError. */
   static async open(
     like: ClientPool,
+    crashes: CrashWatch,
     seeds: readonly Address[],
     masterName?: string,
     fromDb = 0,
   ): Promise<DataSet> {
     const pool = poolLike(like);
     try {
-      return new DataSet(pool, await finderFor(pool, seeds, masterName), fromDb);
+      return new DataSet(pool, crashes, await finderFor(pool, seeds, masterName), fromDb);
     } catch (error) {
       pool.close();
       throw error;
@@ -96,10 +99,10 @@ export class DataSet {
   }
 
   /** Like `open`, but trusts no address: a survey fails unless one of the nodes proves its ID. */
-  static ofNodes(like: ClientPool, nodes: readonly Peer[]): DataSet {
+  static ofNodes(like: ClientPool, crashes: CrashWatch, nodes: readonly Peer[]): DataSet {
     const pool = poolLike(like);
     const known: Layout = { shards: [], nodes, names: [], lines: [] };
-    return new DataSet(pool, (earlier = known) => findInCluster(pool, [], earlier), 0);
+    return new DataSet(pool, crashes, (earlier = known) => findInCluster(pool, [], earlier), 0);
   }
 
   get layout(): Layout {
@@ -176,6 +179,12 @@ export class DataSet {
   askEach(names: readonly KeyName[], ...commands: readonly KeyCommand[]): Promise<Answer[]> {
     const requests = names.map((name) => requestOf(name, commands));
     return this.#run(requests, (group) => pipelineWithKeys(group, commands), false);
+  }
+
+  /** Awaited before keys are listed, read or written on a master, with the names of the commands. Throws a TribError. */
+  async beforeBatch(master: NodeClient, commands: Iterable<string>): Promise<void> {
+    await this.giveWay(master, commands);
+    await this.#crashes.before(master);
   }
 
   close(): void {

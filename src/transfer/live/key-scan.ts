@@ -51,7 +51,7 @@ export class KeyScan {
       const ofLane = shares.flatMap(({ own }, index) => (index % mastersAtOnce === lane ? own : []));
       return new KeyLister(data, scope, new SlotSet(ofLane), filter);
     });
-    data.beforeBatch = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
+    data.giveWay = (master, commands) => context.pace?.throttle.giveWay(master, context.signal, commands);
   }
 
   /** True if slots have moved or failed over, so that keys may have come twice. */

@@ -23,7 +23,11 @@ export async function openDataSet(
   masterName?: string,
   fromDb = 0,
 ): Promise<DataSet> {
-  return surveyed(await DataSet.open(pool, seeds, masterName, fromDb), seeds[0] as Address, context);
+  return surveyed(
+    await DataSet.open(pool, context.crashes, seeds, masterName, fromDb),
+    seeds[0] as Address,
+    context,
+  );
 }
 
 async function surveyed(data: DataSet, seed: Address, context: Context): Promise<DataSet> {
@@ -44,5 +48,5 @@ async function surveyed(data: DataSet, seed: Address, context: Context): Promise
 
 /** Like `openDataSet`, for the nodes of a plan, whose addresses may lead to other servers by now. */
 export function openClusterOf(nodes: readonly Peer[], context: Context): Promise<DataSet> {
-  return surveyed(DataSet.ofNodes(context.pool, nodes), (nodes[0] as Peer).address, context);
+  return surveyed(DataSet.ofNodes(context.pool, context.crashes, nodes), (nodes[0] as Peer).address, context);
 }

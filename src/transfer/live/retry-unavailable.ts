@@ -18,7 +18,7 @@ export function isTemporary(error: unknown): error is TribError {
 
 /** Throws the last error after `joinTimeoutMs`, any other error at once, and Interrupted. `node` is for the event. */
 export async function retryUnavailable<T>(
-  { clock, emit, signal, joinTimeoutMs }: Context,
+  { clock, emit, signal, joinTimeoutMs, crashes }: Context,
   node: Address,
   work: (isRepeated: boolean) => Promise<T>,
 ): Promise<T> {
@@ -31,7 +31,8 @@ export async function retryUnavailable<T>(
     signal,
     timeoutMs: joinTimeoutMs,
     isTemporary,
-    onWait: ({ message }, { elapsedMs }) => {
+    onWait: async ({ message }, { elapsedMs }) => {
+      await crashes.afterFailure();
       if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });
     },
   });

@@ -101,8 +101,9 @@ export class Sender {
     { next = [], prior = [] }: Partial<Beside> = {},
   ): Promise<Reply[]> {
     const { source, target, lost } = ends;
-    const { guards, emit, signal } = this.#context;
+    const { guards, emit, signal, crashes } = this.#context;
     await this.giveWay(ends);
+    for (const end of [source, target]) await crashes.before(end);
     const keys = ([] as Buffer[]).concat(...batches);
     const batch = { database: way.database ?? 0, keys };
     const migrate = (): Promise<Reply[]> => this.#transmit(ends, way, batches, { next, prior });

@@ -188,18 +188,17 @@ export class KeySender {
 
   /** `asking`: ASKING precedes each command. Throws a TribError. */
   async #write({ node, db }: Place, entries: readonly Entry[], asking: boolean): Promise<readonly Reply[]> {
-    const { pool, moveOptions, guards, pace, clock } = this.#context;
+    const { pool, moveOptions, guards, pace, clock, crashes } = this.#context;
+    await crashes.before(pool.at(node));
     pace?.throttle.noteOwn(pool.at(node), ['UNLINK', 'PTTL']);
     const commands = encodeEntries(entries, this.#destination, asking);
-    // A repeated RESTORE finds the key of the first one, which is equal.
-    const options = { repeatable: true, timeoutMs: moveOptions.timeoutMs };
     let sentMs = 0;
     const transmit = (): Promise<Reply[]> => {
       sentMs = clock.monotonicMs();
       return pool
         .at(node, writingLane)
         .in(db)
-        .pipeline(commands, options)
+        .pipeline(commands, { timeoutMs: moveOptions.timeoutMs })
         .catch(async (error: unknown) => {
           if (error instanceof ConnectionLost) await this.#refuseOversized(node, entries, error.message);
           throw error;

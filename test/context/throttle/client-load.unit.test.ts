@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Occupancy } from '../../../src/client/occupancy.ts';
-import { usageBetween } from '../../../src/context/throttle/client-load.ts';
+import { trafficBetween, usageBetween } from '../../../src/context/throttle/client-load.ts';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 
 const line = (command: string, calls: number, usec = 0, rejected = 0): string =>
@@ -80,5 +80,20 @@ describe('The time for which trib occupies a node', () => {
     occupancy.add(0, 30);
     occupancy.addWork(50, 53);
     expect([occupancy.roundTripMs, occupancy.totalMs]).toEqual([30, 3]);
+  });
+});
+
+describe('The traffic of applications', () => {
+  const before = [line('get', 5), line('mget', 5), 'errorstat_TRYAGAIN:count=2'];
+  it.each([
+    ['none', []],
+    ['none', [line('ping', 9), line('scan', 1), line('migrate', 3), line('del', 1)]],
+    ['single keys', [line('get', 6)]],
+    ['single keys', [line('evalsha', 0, 0, 1)]],
+    ['several keys', [line('mget', 6)]],
+    ['several keys', [line('evalsha', 0, 0, 1), 'errorstat_TRYAGAIN:count=3']],
+  ])('is "%s" after %j', (traffic, changes) => {
+    const [earlier, later] = [parseInfo(before.join('\n')), parseInfo([...before, ...changes].join('\n'))];
+    expect(trafficBetween(earlier, later, new Set(['del']))).toBe(traffic);
   });
 });

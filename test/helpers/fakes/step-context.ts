@@ -3,6 +3,7 @@
 import { onTestFinished } from 'vitest';
 import type { ClientPool } from '../../../src/client/pool.ts';
 import type { StepContext } from '../../../src/context/context.ts';
+import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
@@ -23,6 +24,7 @@ export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}):
     random,
     jobId,
     job: new Job({ pool, clock: pool.clock, jobId }, new Pace(undefined, pool.clock)),
+    crashes: new CrashWatch(pool.clock),
     elapsedMs: () => 0,
     moveOptions: defaultMoveOptions,
     joinTimeoutMs: 2000,

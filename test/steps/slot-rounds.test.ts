@@ -1,0 +1,99 @@
+/** How many slots a move with MIGRATE keeps open, and when. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { Pace } from '../../src/context/throttle/pace.ts';
+import { systemClock } from '../../src/core/clock.ts';
+import { reshard } from '../../src/index.ts';
+import { defaultMoveOptions, type MoveOptions } from '../../src/plan/plan.ts';
+import type { TestCluster, TestNode } from '../../src/testing/index.ts';
+import { runToEnd } from '../engine/scene.ts';
+import { slotTags } from '../helpers/data/slot-tags.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { callEach } from '../keys/data.ts';
+import { clusterOn } from '../sync/scene.ts';
+
+const slots = 120;
+/** Every fourth slot is empty. */
+const keys = slotTags()
+  .slice(0, slots)
+  .flatMap((tag, slot) => (slot % 4 === 0 ? [] : Array.from({ length: 20 }, (_, n) => `{${tag}}${n}`)));
+const staying = `{${slotTags()[slots]}}`;
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await clusterOn('bundled', { masters: 2 });
+  await callEach(cluster, keys, (key) => ['SET', key, 'x']);
+});
+afterAll(() => cluster.stop());
+
+interface Move {
+  /** What an application sends: once while the operator reads the plan, and after each slot. */
+  readonly command?: readonly string[];
+  readonly options?: Partial<MoveOptions>;
+  readonly pace?: Pace;
+  readonly onMoved?: () => unknown;
+}
+
+/** Moves the slots to the other master. Returns the most that the source migrated before the target had taken them. */
+async function move({ command, options, pace, onMoved }: Move): Promise<number> {
+  await cluster.refresh();
+  const source = cluster.masterOf(keys[0] ?? '');
+  const target = cluster.masters.find((node) => node !== source) as TestNode;
+  const use = async () => command && (await cluster.masterOf(staying).call(...command));
+  cluster.clearEvents();
+  const request = () => ({
+    ranges: [{ first: 0, last: slots - 1 }],
+    targetId: target.id,
+    options: { ...defaultMoveOptions, engine: 'migrate' as const, ...options },
+  });
+  const approve = () => use().then(() => true);
+  const { error } = await runToEnd(reshard({ seeds: [source], request, approve, pace }), async ({ type }) => {
+    if (type === 'slot-moved') await Promise.all([use(), onMoved?.()]);
+  });
+  expect(error).toBeUndefined();
+  expect(await target.call('DBSIZE')).toBe(keys.length);
+  const open = new Set<string>();
+  let most = 0;
+  for (const event of cluster.events) {
+    if (event.type !== 'command' || event.name !== 'CLUSTER SETSLOT') continue;
+    const [slot = '', state] = event.args;
+    if (state === 'MIGRATING') open.add(slot);
+    if (state === 'NODE' && event.node === target) open.delete(slot);
+    most = Math.max(most, open.size);
+  }
+  return most;
+}
+
+it('opens many slots on idle masters, which a health check does not change', async () => {
+  expect(await move({ command: ['PING'] })).toBeGreaterThan(31);
+});
+
+it('opens one slot at a time beside a single MGET', async () => {
+  expect(await move({ command: ['MGET', staying, `${staying}2`] })).toBe(1);
+});
+
+it('opens as many as one round moves beside commands with one key', async () => {
+  const most = await move({ command: ['GET', staying] });
+  expect(most).toBeGreaterThan(1);
+  expect(most).toBeLessThanOrEqual(30);
+});
+
+it('opens many beside an application if it may take all of the time', async () => {
+  expect(await move({ command: ['MGET', staying], options: { maxLoadPercent: 100 } })).toBeGreaterThan(31);
+});
+
+it('has no slot open while it is paused beside an application', async () => {
+  const pace = new Pace(undefined, systemClock);
+  const isClosed = async () => {
+    const views = await Promise.all(cluster.masters.map((node) => node.call('CLUSTER', 'NODES')));
+    return !/\[\d+-[<>]-/.test(views.join());
+  };
+  let moved = 0;
+  const onMoved = async () => {
+    if (++moved !== slots / 2) return;
+    pace.change({ paused: true });
+    await until(isClosed, 'all slots to be closed');
+    expect(await Promise.all(cluster.masters.map((node) => node.call('DBSIZE')))).not.toContain(0);
+    pace.change({ paused: false });
+  };
+  await move({ command: ['MGET', staying], options: { keysPerSecond: 2000 }, pace, onMoved });
+});
