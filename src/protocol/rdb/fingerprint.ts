@@ -20,6 +20,14 @@ export interface Fingerprint {
    * a time series gets its rules back.
    */
   readonly changesAtMs: number;
+  /** Only if a blocked client can take something from the value. */
+  readonly queue?: QueueLevel | undefined;
+}
+
+export interface QueueLevel {
+  readonly type: 'list' | 'zset' | 'stream';
+  /** Changes with each job that is taken: the length, or the sorted last delivered IDs of the groups. */
+  readonly level: string;
 }
 
 const STRING = 0;
@@ -48,8 +56,8 @@ export function fingerprintOf(object: RawObject): Fingerprint {
   return plain(hashOfBytes(body), isSeries({ object }) ? 0 : never);
 }
 
-function plain(hash: number, changesAtMs = never): Fingerprint {
-  return { whole: hash >>> 0, part: hash >>> 0, changesAtMs };
+function plain(hash: number, changesAtMs = never, queue?: QueueLevel): Fingerprint {
+  return { whole: hash >>> 0, part: hash >>> 0, changesAtMs, queue };
 }
 
 /** Where the order of elements depends on the server, their hashes are added. */
@@ -58,14 +66,14 @@ function ofCollection(value: RdbCollection): Fingerprint {
   switch (value.type) {
     case 'list':
       for (const element of value.elements) hash = hashOfText(element, hash);
-      return plain(hash);
+      return plain(hash, never, { type: 'list', level: String(value.size) });
     case 'set':
       for (const member of value.members) hash = (hash + hashOfText(member)) | 0;
       return plain(hash);
     case 'zset':
       for (const [member, score] of value.entries)
         hash = (hash + hashOfText(member, hashOfText(String(score)))) | 0;
-      return plain(hash);
+      return plain(hash, never, { type: 'zset', level: String(value.size) });
     case 'vectorset':
       for (const { element, attribute, vector } of value.nodes)
         hash = (hash + hashOfText(`${element} ${attribute}`, hashOfBytes(vector))) | 0;
@@ -105,7 +113,12 @@ function ofStream({ nodes, lastId, groups }: RdbStream): Fingerprint {
     for (const { id, consumer } of pending)
       part = (part + hashOfText(`${id.ms}-${id.seq} ${consumer}`, group)) | 0;
   }
-  return { whole: (hash + part) >>> 0, part: part >>> 0, changesAtMs: never };
+  const level = groups
+    .map(({ lastId }) => `${lastId.ms}-${lastId.seq}`)
+    .sort()
+    .join();
+  const queue = level === '' ? undefined : ({ type: 'stream', level } as const);
+  return { whole: (hash + part) >>> 0, part: part >>> 0, changesAtMs: never, queue };
 }
 
 /** For latin1. Different seeds give independent results. */

@@ -8,6 +8,7 @@ export interface ListedClient {
   readonly idleSeconds: number;
   /** Its last command in lower case; from Redis 7.0 on with the subcommand: "cluster|setslot". */
   readonly command: string;
+  readonly isBlocked: boolean;
 }
 
 export function parseClients(text: string): ListedClient[] {
@@ -27,6 +28,7 @@ export function parseClients(text: string): ListedClient[] {
         name: fields.get('name') ?? '',
         idleSeconds: Number(fields.get('idle')),
         command,
+        isBlocked: fields.get('flags')?.includes('b') === true,
       },
     ];
   });

@@ -33,6 +33,7 @@ import type { Write } from './effects.ts';
 import { copyInParts } from './in-parts.ts';
 import type { Obstacles } from './obstacles.ts';
 import type { OwnCopies } from './proof/own-copies.ts';
+import { askLevel, levelIn, type Queue } from './proof/queues.ts';
 import { stateOf } from './proof/verdict.ts';
 import { type Copy, type KeyReplay, largeKeyBytes } from './replay.ts';
 import type { Series } from './series.ts';
@@ -55,7 +56,13 @@ interface Commands extends KeyName {
   readonly mayExpire: boolean;
 }
 
+interface Repeated extends Commands {
+  readonly asksGroups: boolean;
+}
+
 const keysAtOnce = 1000;
+/** A first copy can write millions in one round. */
+const maxUncheckedQueues = 20_000;
 /** A server reads so few commands at once, and executes them without writes of others in between. */
 const largeKeysAtOnce = 32;
 /** A key whose copy takes longer than `slowCopyMs` gets at most a fifth of the time. */
@@ -70,6 +77,9 @@ export class Copier {
   readonly #writer: KeyWriter;
   /** Large keys that were copied too recently, with the monotonic time of that copy. */
   readonly deferred: (KeyName & { readonly copiedMs: number })[] = [];
+  /** Written, but not yet checked for jobs that workers have taken. */
+  #queues: Queue[] = [];
+  #hasDropped = false;
   hasWritten = false;
 
   /** Without a pace in `context` nothing is deferred. */
@@ -139,21 +149,26 @@ export class Copier {
       if (bytes > target.maxPayloadBytes) oversized.push({ db: entry.db, key: entry.key, bytes });
       else writable.push(entry);
     }
-    await copies.beforeWriting(writable);
+    const queues = await copies.beforeWriting(writable);
     this.#parts.series.onCopy(writable);
     this.#beginWrite();
     for (const entry of writable)
       if (!this.#writer.add(target.inBestEncoding(entry))) await this.#writer.drain();
+    for (const queue of queues) this.#queues.push(queue);
+    if (this.#queues.length > maxUncheckedQueues) await this.finish();
     return oversized;
   }
 
   dropUnsent(): void {
+    this.#hasDropped = true;
     this.#writer.dropUnsent();
   }
 
   /** Resolves when the masters of the target have everything. Throws a TribError. */
-  finish(): Promise<void> {
-    return this.#writer.finish();
+  async finish(): Promise<void> {
+    const queues = this.#queues.splice(0);
+    await this.#writer.finish();
+    await this.#parts.copies.afterWriting(queues, !this.#hasDropped);
   }
 
   async *#paced(names: readonly KeyName[]): AsyncGenerator<KeyName[], void> {
@@ -244,8 +259,10 @@ export class Copier {
   }
 
   async #copyInParts(name: SizedKey): Promise<Copy | undefined> {
-    const { source, target, obstacles } = this.#parts;
+    const { source, target, obstacles, copies } = this.#parts;
     const { pace, signal, emit } = this.#context;
+    let type: Queue['type'] | undefined;
+    let length = 0;
     const write = async (commands: readonly Command[]): Promise<void> => {
       await pace?.untilContinued(signal);
       if (commands.flat().some((arg) => Buffer.isBuffer(arg) && arg.length > target.maxPayloadBytes))
@@ -257,10 +274,16 @@ export class Copier {
       if (isUnknownCommand(message))
         throw new TribError('unsafe', `The target lacks the command ${commands.at(-1)?.[0]}`);
       accepted(answer, ...commands.map(([command]) => String(command)));
+      const [first = []] = commands;
+      if (first[0] === 'RPUSH') [type, length] = ['list', length + first.length - 2];
+      if (first[0] === 'ZADD') [type, length] = ['zset', length + Number(answer.replies[0])];
     };
     try {
       const copy = await copyInParts(source, name, write);
-      if (copy !== undefined) emit({ type: 'keys-written', target: this.#ownerOf(name).address, keys: 1 });
+      if (copy === undefined) return undefined;
+      emit({ type: 'keys-written', target: this.#ownerOf(name).address, keys: 1 });
+      const { expireAtMs } = copy;
+      if (type) await copies.afterWriting([{ ...name, type, level: String(length), expireAtMs }], true);
       return copy;
     } catch (error) {
       if (!(error instanceof TribError) || error.code !== 'unsafe') throw error;
@@ -277,31 +300,36 @@ export class Copier {
     const fits = ({ args }: Write): boolean =>
       args.reduce((sum, { length }) => sum + length, 0) <= target.maxPayloadBytes;
     const left: KeyName[] = [];
-    const repeated: Commands[] = [];
+    const repeated: Repeated[] = [];
     for (const name of names) {
       const writes = large.takeWrites(name, isOnlyDatabase, nowMs);
       if (writes?.every(fits)) {
         for (const write of writes.slice(-1)) source.onRead(write);
-        const commands = [['EXISTS', name.key], ...writes.map(({ args }) => args)];
-        repeated.push({
-          ...name,
-          mayExpire: large.lastCopy(name)?.copy?.expireAtMs !== -1,
-          commands: commands.map((args) => args.map((arg) => Buffer.from(arg, 'latin1'))),
-        });
+        const mayExpire = large.lastCopy(name)?.copy?.expireAtMs !== -1;
+        repeated.push({ ...name, mayExpire, ...commandsToRepeat(name.key, writes) });
       } else left.push(name);
     }
-    for (const [, group] of groupByPlace(repeated, (name) => this.#ownerOf(name))) {
-      const answers = await this.#execute(group);
-      const hasFailed = ({ replies }: Answer): boolean =>
-        replies[0] !== 1 || replies.some((reply) => reply instanceof ReplyError);
-      left.push(
-        ...group
-          .filter((_, index) => hasFailed(answers[index] as Answer))
-          .map(({ db, key }) => ({ db, key })),
-      );
-    }
+    for (const [, group] of groupByPlace(repeated, (name) => this.#ownerOf(name)))
+      left.push(...(await this.#repeat(group)));
     for (const name of left) large.end(name, undefined);
     return left;
+  }
+
+  /** For keys of one master and database. Returns those that have to be copied. */
+  async #repeat(group: readonly Repeated[]): Promise<KeyName[]> {
+    const answers = await this.#execute(group);
+    const failed: KeyName[] = [];
+    const streams: Queue[] = [];
+    for (const [index, { db, key, asksGroups }] of group.entries()) {
+      const replies = [...(answers[index] as Answer).replies];
+      const level = asksGroups ? levelIn(replies.shift()) : '';
+      // Clients can block on a key that the writes have emptied, so its next value is written whole.
+      const exists = replies[0] === 1 && replies.at(-1) === 1;
+      if (!exists || replies.some((reply) => reply instanceof ReplyError)) failed.push({ db, key });
+      else if (level !== '') streams.push({ db, key, type: 'stream', level, expireAtMs: -1 });
+    }
+    await this.#parts.copies.afterWriting(streams, true);
+    return failed;
   }
 
   #ownerOf({ key }: KeyName): Peer {
@@ -310,7 +338,7 @@ export class Copier {
 
   /** For keys of one master and database. */
   async #execute(requests: readonly Commands[]): Promise<Answer[]> {
-    const isEdit = ([name]: Command): boolean => !/^(exists|unlink)$/i.test(String(name));
+    const isEdit = ([name]: Command): boolean => !/^(exists|unlink|xinfo)$/i.test(String(name));
     await this.#parts.copies.beforeEditing(
       requests.map((request) => ({ ...request, commands: request.commands.filter(isEdit).length })),
     );
@@ -321,4 +349,17 @@ export class Copier {
     const batch = { database: first.db, keys: requests.map(({ key }) => key) };
     return this.#context.guards.of(this.#ownerOf(first)).send(batch, this.#context, transmit);
   }
+}
+
+/** Puts EXISTS around the writes. XADD can wake a consumer, so the groups of its stream are read first. */
+function commandsToRepeat(key: string, writes: readonly Write[]): Pick<Repeated, 'commands' | 'asksGroups'> {
+  const bytes = Buffer.from(key, 'latin1');
+  const asksGroups = writes.some(({ args }) => args[0] === 'xadd');
+  const commands: Command[] = [
+    ...(asksGroups ? [askLevel('stream', bytes)] : []),
+    ['EXISTS', bytes],
+    ...writes.map(({ args }) => args.map((arg) => Buffer.from(arg, 'latin1'))),
+    ['EXISTS', bytes],
+  ];
+  return { commands, asksGroups };
 }

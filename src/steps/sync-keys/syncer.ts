@@ -276,6 +276,8 @@ export class Syncer {
 
     markCopied?.();
     this.#commit(startMs, copier);
+    // After the commit, so that the next run does not take an emptied queue for one that never arrived.
+    this.copies.refuseTaken();
   }
 
   #commit(startMs: number, { deferred }: Copier): void {

@@ -13,7 +13,7 @@ import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { keyLines } from '../../../transfer/keys-differ.ts';
 import { absentFrom } from '../../../transfer/live/read-keys.ts';
-import { nameOfKey } from '../../../transfer/live/scope.ts';
+import { idOfKey, nameOfKey } from '../../../transfer/live/scope.ts';
 import { allSlots } from '../../../transfer/live/shard.ts';
 import type { Entry, KeyName } from '../../../transfer/write/entries.ts';
 import type { Ends } from '../ends.ts';
@@ -25,7 +25,8 @@ import { type Edit, EditedKeys } from './edited-keys.ts';
 import { type Excuses, Judge, latestTime } from './judge.ts';
 import type { Ledger } from './ledger.ts';
 import { OthersWrote, othersWrote, replaceHint } from './losses.ts';
-import { changesByItself, stateOf } from './verdict.ts';
+import { compareLevels, jobsTaken, type Queue } from './queues.ts';
+import { changesByItself, hasExpired, stateOf } from './verdict.ts';
 import type { Watch } from './watch.ts';
 import { hasEvicted } from './write-counts.ts';
 
@@ -65,6 +66,8 @@ export class OwnCopies {
   #usesDatabases = false;
   /** The IDs of the masters whose modules have that effect. */
   readonly #echoing = new Set<string>();
+  /** The queues from which workers have taken jobs, by `idOfKey`. */
+  readonly #taken = new Map<string, KeyName>();
 
   /** The target must have only copies now, apart from what `watch` has. */
   constructor({ ends, watch, ledger, target, obstacles }: Parts, context: StepContext) {
@@ -109,6 +112,7 @@ export class OwnCopies {
    * have written. `isHurried`: clients wait, so leave out what only a later run needs.
    */
   async check(isHurried: boolean): Promise<void> {
+    this.refuseTaken();
     const { surveys, shards, pool } = this.#ends.target;
     for (const shard of shards) this.#context.pace?.throttle.noteOwn(pool.at(shard), ['PING', 'SUBSCRIBE']);
     const keepEvidence = isHurried || !this.allowsEdits ? undefined : await this.edited.collectEvidence();
@@ -120,16 +124,47 @@ export class OwnCopies {
     this.#surveys = [this.#surveys[1], surveys];
   }
 
-  /** Call this, and save the ledger, before values are written. Throws like `check`. */
-  async beforeWriting(entries: readonly Entry[]): Promise<void> {
+  /** Call this, and save the ledger, before values are written. Returns the queues among them. Throws like `check`. */
+  async beforeWriting(entries: readonly Entry[]): Promise<Queue[]> {
     const streams = entries.filter(({ object }) => !object || isStream(object));
     if (this.#watch.refusal !== undefined) await this.#judgePresent(entries);
     // The count from the start of the round is older than the changes that the round copies.
     else if (streams.length > 0 && (await this.#watch.hasGroupUses(streams)))
       await this.#judgePresent(streams);
     await this.#judgeBeforeWrite(entries);
-    for (const entry of entries) this.ledger.record(entry, stateOf(entry));
+    const queues: Queue[] = [];
+    for (const entry of entries) {
+      const state = stateOf(entry);
+      this.ledger.record(entry, state);
+      const { db, key, expireAtMs } = entry;
+      if (state.queue) queues.push({ db, key, expireAtMs, type: state.queue.type, level: state.queue.level });
+    }
     this.edited.forget(entries);
+    return queues;
+  }
+
+  /** Call this in the round that has written the queues. `areDelivered`: none was left unsent. Throws a TribError. */
+  async afterWriting(queues: readonly Queue[], areDelivered: boolean): Promise<void> {
+    if (queues.length === 0 || !(await this.#watch.mayHaveWorkers())) return;
+    const { target } = this.#ends;
+    const { changed, unknown } = await compareLevels(target, queues);
+    // No master has reported them, so only their fingerprints decide.
+    for (const { key } of [...changed, ...unknown])
+      if (!this.#watch.changed.has(key)) this.#watch.changed.set(key, '');
+    if (changed.length === 0 || !areDelivered || (await hasEvicted(target))) return;
+    await this.#target.refuseNewMasters();
+    // The fingerprints miss a job that a worker of the source has taken too: both sides are equal then.
+    const writes = this.ledger.historyOf(changed, 'round');
+    for (const [index, queue] of changed.entries()) {
+      // Two values of one key can arrive in either order.
+      const isOnlyValue = (writes[index] ?? []).filter(({ kind }) => kind !== 'edited').length <= 1;
+      if (isOnlyValue && !hasExpired(queue, latestTime(target))) this.#taken.set(idOfKey(queue), queue);
+    }
+  }
+
+  /** Throws like `check` if `afterWriting` has found that jobs were taken. */
+  refuseTaken(): void {
+    if (this.#taken.size > 0) throw jobsTaken([...this.#taken.values()]);
   }
 
   /** Like `beforeWriting`, for commands that change a part of a key. */
@@ -153,7 +188,7 @@ export class OwnCopies {
     if (!(error instanceof OthersWrote)) return error;
     await this.#watch.catchUp().catch(ifFailed(undefined));
     const finding = this.#reportedAmong(this.#watch.changed).then((keys) => this.#racedAmong(keys));
-    const raced = await finding.catch(ifFailed([]));
+    const raced = (await finding.catch(ifFailed([]))).filter((name) => !this.#taken.has(idOfKey(name)));
     if (raced.length === 0) return error;
     const heading = 'trib has copied these keys at the same moment, and may have overwritten such a write:';
     const message = [error.message, heading, ...keyLines(raced.map(nameOfKey))].join('\n');
@@ -188,6 +223,7 @@ export class OwnCopies {
   }
 
   async #judgeBeforeWrite(names: readonly KeyName[]): Promise<void> {
+    this.refuseTaken();
     await this.#judgeReported();
     if (this.hasGaps) throw new ConnectionLost('The target may have changes that it has not reported.');
     this.#usesDatabases ||= names.some(({ db }) => db !== 0);

@@ -42,8 +42,8 @@ const maxShiftMs = 5000;
 const noFingerprint: Fingerprint = { whole: 0, part: 0, changesAtMs: Number.POSITIVE_INFINITY };
 
 export function stateOf({ object, expireAtMs }: Copy): KeyState {
-  const { whole, part, changesAtMs } = object === undefined ? noFingerprint : fingerprintOf(object);
-  return { kind: object === undefined ? 'absent' : 'value', whole, part, changesAtMs, expireAtMs };
+  const { whole, part, changesAtMs, queue } = object === undefined ? noFingerprint : fingerprintOf(object);
+  return { kind: object === undefined ? 'absent' : 'value', whole, part, changesAtMs, queue, expireAtMs };
 }
 
 /** `mayExpire`: it has a time to live, or that is unknown. */
@@ -113,7 +113,7 @@ function matches(
   return Math.abs(found.expireAtMs - written.expireAtMs) <= toleranceMs;
 }
 
-function hasExpired({ expireAtMs }: Written, nowMs: number): boolean {
+export function hasExpired({ expireAtMs }: Pick<Written, 'expireAtMs'>, nowMs: number): boolean {
   return expireAtMs !== -1 && expireAtMs <= nowMs + clockToleranceMs;
 }
 

@@ -10,7 +10,7 @@ import type { DataSet } from '../../../transfer/live/data-set.ts';
 import type { Scope } from '../../../transfer/live/scope.ts';
 import type { Shard } from '../../../transfer/live/shard.ts';
 import { type KeyName, writingLane } from '../../../transfer/write/entries.ts';
-import { countGroupCalls } from './write-counts.ts';
+import { type Consumers, countConsumers } from './write-counts.ts';
 
 /** Beyond this, only the slots of further keys are remembered. */
 const maxChangedKeys = 200_000;
@@ -20,6 +20,8 @@ interface Watched {
   /** Undefined if the master refuses to report. */
   readonly invalidations: Invalidations | undefined;
   groupCalls: number;
+  /** At the last `catchUp`. */
+  blockingCalls: Consumers['blockingCalls'];
 }
 
 export class Watch {
@@ -63,6 +65,15 @@ export class Watch {
     return this.groupUses > 0;
   }
 
+  /** False if no master can have served a blocked client since `catchUp`. Throws a TribError. */
+  async mayHaveWorkers(): Promise<boolean> {
+    const asking = this.#target.shards.map(async (shard) => {
+      const before = this.#masters.get(nameOf(shard))?.blockingCalls;
+      return before === undefined || before !== (await countConsumers(this.#target, shard)).blockingCalls;
+    });
+    return (await Promise.all(asking)).includes(true);
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const { invalidations } of this.#masters.values()) invalidations?.close();
@@ -71,26 +82,28 @@ export class Watch {
   async #catchUpWith(shard: Shard): Promise<void> {
     const watched = this.#masters.get(nameOf(shard));
     if (watched === undefined) return this.#begin(shard);
-    const [, isWhole] = await Promise.all([
+    const [{ blockingCalls }, isWhole] = await Promise.all([
       this.#countGroupUses(watched, shard),
       watched.invalidations?.catchUp() ?? true,
     ]);
     watched.shard = shard;
+    watched.blockingCalls = blockingCalls;
     if (isWhole) return;
     watched.invalidations?.close();
     this.#masters.delete(nameOf(shard));
     await this.#begin(shard);
   }
 
-  async #countGroupUses(watched: Watched, shard: Shard): Promise<void> {
-    const groupCalls = await countGroupCalls(this.#target, shard);
-    if (groupCalls !== watched.groupCalls) this.groupUses++;
-    watched.groupCalls = groupCalls;
+  async #countGroupUses(watched: Watched, shard: Shard): Promise<Consumers> {
+    const consumers = await countConsumers(this.#target, shard);
+    if (consumers.groupCalls !== watched.groupCalls) this.groupUses++;
+    watched.groupCalls = consumers.groupCalls;
+    return consumers;
   }
 
   async #begin(shard: Shard): Promise<void> {
     const { pool } = this.#target;
-    const groupCalls = await countGroupCalls(this.#target, shard);
+    const consumers = await countConsumers(this.#target, shard);
     const listener = pool.separate(shard);
     const opened = await Invalidations.open(pool.at(shard, writingLane), listener, {
       ...{ clock: pool.clock, timeoutMs: pool.options.replyTimeoutMs, prefixes: this.#scope.prefixes },
@@ -104,7 +117,7 @@ export class Watch {
       this.refusal ??= reply;
     }
     if (this.#isClosed) invalidations?.close();
-    this.#masters.set(nameOf(shard), { shard, invalidations, groupCalls });
+    this.#masters.set(nameOf(shard), { shard, invalidations, ...consumers });
     // It may have gained slots while nobody listened.
     const present = (await this.#target.survey().finally(() => this.#addGap(shard))).find(
       ({ id }) => id === shard.id,

@@ -24,6 +24,13 @@ export interface EditCounts {
   readonly own: number;
 }
 
+export interface Consumers {
+  /** The calls that may have changed consumer groups. */
+  readonly groupCalls: number;
+  /** Undefined while a client may be blocked: before Redis 7.2, its call is counted when it blocks, not when it is served. */
+  readonly blockingCalls: number | undefined;
+}
+
 interface Calls {
   readonly runId: string;
   readonly writes: number;
@@ -36,6 +43,8 @@ const ofResharding = /^(migrate|restore-asking|trimslots)$/;
 const ofWholeKeys = /^(restore|del|unlink|function\b.*)$/;
 /** These change a stream without an invalidation message. A sync sends none of them. */
 const ofGroups = /^x(readgroup|ack|ackdel|nack|claim|autoclaim|setid|group\b.*)$/;
+/** A write of the sync can wake these, and they then change its key. */
+export const blockingConsumers = /^(b[lr]pop|brpoplpush|blmove|b[lz]mpop|bzpop(min|max)|xreadgroup)$/;
 const options = { timeoutMs: 1000 };
 const replicaTimeoutMs = 300;
 
@@ -123,10 +132,15 @@ export async function mayHaveMigrated(
   );
 }
 
-/** The calls that may have changed consumer groups. Throws a TribError. */
-export async function countGroupCalls({ pool }: DataSet, master: Peer): Promise<number> {
-  const [reply] = await pool.at(master).pipeline([['INFO', 'commandstats']]);
-  return sumOf([...infoCalls(parseInfo(String(reply)))].filter(([name]) => ofGroups.test(name)));
+/** Throws a TribError. */
+export async function countConsumers({ pool }: DataSet, master: Peer): Promise<Consumers> {
+  // In this order, a client that blocks in between is in the second reply.
+  const sections = ['commandstats', 'clients'].map((section) => ['INFO', section]);
+  const info = parseInfo((await pool.at(master).pipeline(sections)).join('\n'));
+  const calls = [...infoCalls(info)];
+  const callsOf = (names: RegExp): number => sumOf(calls.filter(([name]) => names.test(name)));
+  const isQuiet = calls.length > 0 && infoNumber(info, 'blocked_clients') === 0;
+  return { groupCalls: callsOf(ofGroups), blockingCalls: isQuiet ? callsOf(blockingConsumers) : undefined };
 }
 
 /** Throws a TribError. */
