@@ -12,6 +12,7 @@ import { versionOf } from '../../protocol/text/server-replies.ts';
 import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
 import type { Ends, SourceAddress } from '../../steps/sync-keys/ends.ts';
+import { workersWarning } from '../../steps/sync-keys/proof/queues.ts';
 import { defaultWatchMs, warnOfUsage, watchUsage } from '../../steps/sync-keys/watch-usage.ts';
 import { lackingDatabases } from '../../survey/databases.ts';
 import { clocksBetween } from '../../transfer/clock-warnings.ts';
@@ -137,6 +138,8 @@ async function* warningsOf(step: SyncKeys, { source, target }: Ends): AsyncGener
   if (!step.readsStream)
     yield 'The source denies PSYNC or is too old for it, so trib copies with SCAN and DUMP. Writers must be stopped: their changes would be missed.';
   yield* clocksBetween(source.clocks, target.clocks);
+  const workers = await workersWarning(target);
+  if (workers !== undefined) yield workers;
   const isStrict = source.shards.some(({ info }) => info.has('min_slaves_good_slaves'));
   if (isStrict && (await isSourceLocked(source)))
     yield 'The source refuses writes: a cutover has locked it. --release ends that.';
