@@ -104,6 +104,12 @@ describe('the keys that clients can have removed', () => {
     expect(removalsBetween(before, after, []).isBound).toBe(false);
   });
 
+  it('include a key for each client that is no longer blocked', () => {
+    const waiting = info({ info: 1, blpop: 3 }, { blocked_clients: '3' });
+    const served = info({ info: 9, blpop: 3 }, { blocked_clients: '1' });
+    expect(removalsBetween(waiting, served, [])).toEqual({ counted: 2, isBound: true });
+  });
+
   it('are unknown after the statistics were reset', () => {
     expect(removalsBetween(before, info({ info: 9, lpop: 2 }), [])).toEqual(unknownRemovals);
   });

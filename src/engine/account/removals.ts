@@ -50,8 +50,11 @@ export function removalsBetween(before: InfoFields, after: InfoFields, reading: 
     ([name]) => !keepKeys.has(name) && !reading.includes(name),
   );
   const grown = counters.map((name) => (infoNumber(after, name) ?? 0) - (infoNumber(before, name) ?? 0));
+  // Before Redis 7.2, a call is counted when its client blocks, which may be long before it takes the last element.
+  const blockedIn = (info: InfoFields): number => infoNumber(info, 'blocked_clients') ?? 0;
+  const woken = Math.max(0, blockedIn(before) - blockedIn(after));
   return {
-    counted: [...grown, ...removing.map(([, calls]) => calls)].reduce((sum, keys) => sum + keys, 0),
+    counted: [...grown, woken, ...removing.map(([, calls]) => calls)].reduce((sum, keys) => sum + keys, 0),
     isBound: !removing.some(([name]) => removeSeveral.test(name)),
   };
 }
