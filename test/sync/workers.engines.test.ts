@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest';
 import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { byDefault, describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { fromServer, infoOf } from './scene.ts';
 
@@ -46,36 +46,38 @@ describeOn([...new Set(['bundled', ...byDefault('redis-server')] as const)], (en
     expect(await scene.differences()).toEqual([]);
   });
 
-  test('stops when a worker takes from a large queue whose writes are repeated', async () => {
-    await using scene = await start();
-    await scene.run('XGROUP CREATE stream workers $ MKSTREAM');
-    await scene.follow();
-    await scene.from.call('RPUSH', 'list', ...backlog);
-    await scene.caughtUp();
-    await scene.run('LTRIM list 1 0');
-    await scene.caughtUp();
-    await scene.block('BLPOP list 0');
-    await scene.run('RPUSH list a b');
-    await expect(scene.stops()).rejects.toThrow(/has taken jobs from 1 key .*\n {4}- list$/);
+  if (runsSlowTests(engine))
+    test('stops when a worker takes from a large queue whose writes are repeated', async () => {
+      await using scene = await start();
+      await scene.run('XGROUP CREATE stream workers $ MKSTREAM');
+      await scene.follow();
+      await scene.from.call('RPUSH', 'list', ...backlog);
+      await scene.caughtUp();
+      await scene.run('LTRIM list 1 0');
+      await scene.caughtUp();
+      await scene.block('BLPOP list 0');
+      await scene.run('RPUSH list a b');
+      await expect(scene.stops()).rejects.toThrow(/has taken jobs from 1 key .*\n {4}- list$/);
 
-    await scene.from.call('XADD', 'stream', '*', ...backlog);
-    await scene.run('XGROUP SETID stream workers $');
-    await scene.follow({ replaceTarget: true });
-    await scene.run('XADD stream * a 1');
-    await scene.run('XGROUP SETID stream workers $');
-    await scene.caughtUp();
-    await scene.block('XREADGROUP GROUP workers one BLOCK 0 STREAMS stream >');
-    await scene.run('XADD stream * a 2');
-    await expect(scene.stops()).rejects.toThrow(/has taken jobs from 1 key .*\n {4}- stream$/);
-  });
+      await scene.from.call('XADD', 'stream', '*', ...backlog);
+      await scene.run('XGROUP SETID stream workers $');
+      await scene.follow({ replaceTarget: true });
+      await scene.run('XADD stream * a 1');
+      await scene.run('XGROUP SETID stream workers $');
+      await scene.caughtUp();
+      await scene.block('XREADGROUP GROUP workers one BLOCK 0 STREAMS stream >');
+      await scene.run('XADD stream * a 2');
+      await expect(scene.stops()).rejects.toThrow(/has taken jobs from 1 key .*\n {4}- stream$/);
+    });
 
-  test('stops when a worker takes from a queue that is copied in parts', async () => {
-    await using scene = await start({ 'proto-max-bulk-len': '1mb' });
-    await scene.run('CONFIG SET rdbcompression no');
-    await scene.from.call('RPUSH', 'list', ...backlog.map((job) => job.padEnd(300)));
-    await scene.block('BLPOP list 0');
-    await expect(scene.sync()).rejects.toThrow(/^Another client has written.*- list$/s);
-  });
+  if (runsSlowTests(engine))
+    test('stops when a worker takes from a queue that is copied in parts', async () => {
+      await using scene = await start({ 'proto-max-bulk-len': '1mb' });
+      await scene.run('CONFIG SET rdbcompression no');
+      await scene.from.call('RPUSH', 'list', ...backlog.map((job) => job.padEnd(300)));
+      await scene.block('BLPOP list 0');
+      await expect(scene.sync()).rejects.toThrow(/^Another client has written.*- list$/s);
+    });
 
   // Redis 6.0 cannot cut over.
   if (engine !== 'redis-6')

@@ -356,7 +356,7 @@ function commandsToRepeat(key: string, writes: readonly Write[]): Pick<Repeated,
   const bytes = Buffer.from(key, 'latin1');
   const asksGroups = writes.some(({ args }) => args[0] === 'xadd');
   const commands: Command[] = [
-    ...(asksGroups ? [askLevel('stream', bytes)] : []),
+    ...(asksGroups ? [[...askLevel.stream, bytes]] : []),
     ['EXISTS', bytes],
     ...writes.map(({ args }) => args.map((arg) => Buffer.from(arg, 'latin1'))),
     ['EXISTS', bytes],

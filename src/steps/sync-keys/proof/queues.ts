@@ -2,7 +2,7 @@
  * Finds the jobs that blocked clients take at the moment when the sync writes their queue. Tracking reports no such pop
  * before Redis 7.2 (blocked.c serveClientsBlockedOnListKey), and never a read of a consumer group.
  */
-import { type Command, ifFailed, type Reply } from '../../../client/command.ts';
+import { ifFailed, type Reply } from '../../../client/command.ts';
 import { counted } from '../../../core/counted.ts';
 import type { QueueLevel } from '../../../protocol/rdb/fingerprint.ts';
 import { parseClients } from '../../../protocol/text/client-list.ts';
@@ -24,9 +24,8 @@ export interface Queue extends KeyName {
 
 const maxExamples = 3;
 
-export function askLevel(type: Queue['type'], key: Buffer): Command {
-  return type === 'stream' ? ['XINFO', 'GROUPS', key] : [type === 'list' ? 'LLEN' : 'ZCARD', key];
-}
+/** The key follows these words. */
+export const askLevel = { list: ['LLEN'], zset: ['ZCARD'], stream: ['XINFO', 'GROUPS'] } as const;
 
 /** For the reply to `askLevel`; undefined for an error. */
 export function levelIn(reply: Reply | undefined): string | undefined {
@@ -41,13 +40,16 @@ export function levelIn(reply: Reply | undefined): string | undefined {
 
 /** Leaves out the queues that still have their level. Reads no values. Throws a TribError. */
 export async function compareLevels(target: DataSet, queues: readonly Queue[]) {
-  const answers = await target.ask(queues, (key, { type }) => [askLevel(type, key)]);
   const changed: Queue[] = [];
   const unknown: Queue[] = [];
-  for (const [index, queue] of queues.entries()) {
-    const level = levelIn(answers[index]?.replies[0]);
-    if (level === undefined || queue.level === undefined) unknown.push(queue);
-    else if (level !== queue.level) changed.push(queue);
+  for (const [type, command] of Object.entries(askLevel)) {
+    const some = queues.filter((queue) => queue.type === type);
+    const answers = await target.askEach(some, command);
+    for (const [index, queue] of some.entries()) {
+      const level = levelIn(answers[index]?.replies[0]);
+      if (level === undefined || queue.level === undefined) unknown.push(queue);
+      else if (level !== queue.level) changed.push(queue);
+    }
   }
   return { changed, unknown };
 }
