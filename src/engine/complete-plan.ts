@@ -3,9 +3,11 @@
 import type { Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { newFollowers, withHeldFollowers } from '../plan/hold-followers.ts';
+import { membersToPin, withEmptyTaker, withPinnedMembers } from '../plan/pin-members.ts';
 import type { Plan } from '../plan/plan.ts';
 import { withShards } from '../plan/shards.ts';
 import { nodesToHold } from '../steps/replica-failover.ts';
+import { pinnable } from '../steps/replica-migration.ts';
 import { withLibraries } from './preflight/applications.ts';
 import { withRules } from './preflight/compactions.ts';
 import type { Facts } from './preflight/facts.ts';
@@ -30,11 +32,15 @@ export async function completePlan(
   // A resumed plan copies the libraries that are missing now.
   const steps = given.steps.filter(({ kind }) => kind !== 'copy-libraries');
   const listed = topology.listed === undefined ? [] : [topology.seed, ...topology.listed];
-  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), context);
-  const held = withShards(
-    withHeldFollowers({ ...given, ...(listed.length > 0 && { listed }), options, steps }, followers),
-    topology,
+  const members = await pinnable(membersToPin(given, topology), context.pool);
+  // The last slot of a held node moves separately.
+  const always = withEmptyTaker(members, given, topology);
+  const { held: followers, unheld } = await nodesToHold(newFollowers(given, topology), always, context);
+  const pinned = withPinnedMembers(
+    { ...given, ...(listed.length > 0 && { listed }), options, steps },
+    members,
   );
+  const held = withShards(withHeldFollowers(pinned, followers), topology);
   const facts = await inspector.inspect(held, topology);
   const plan = withCaches(withRules(withLibraries(facts), facts), facts);
   // Additional steps need additional permissions.

@@ -61,7 +61,7 @@ export async function* execute(
   plan: Plan,
   base: Omit<StepContext, 'failovers'>,
 ): AsyncGenerator<TribEvent, void> {
-  const pieces = inPieces(plan.steps);
+  const pieces = inPieces(plan);
   const changed = new TemporarySettings();
   const masters = new MasterTracker(plan, base);
   // The next steps begin only when the caller has handled the events of those before.

@@ -12,18 +12,13 @@ import { nodeById, replicasOf, type Topology } from '../cluster/topology.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
 import type { Plan } from './plan.ts';
 import { type Step, stepsOf } from './steps/kinds.ts';
-import { type NodeRef, refTo } from './steps/step-kind.ts';
+import { idsOf, type NodeRef, refTo } from './steps/step-kind.ts';
 
 /** Nodes that become replicas in another shard by this plan, whatever their present role. */
 export function newFollowers({ operation, steps }: Plan, topology: Topology): NodeRef[] {
   // Nodes of a new cluster have no replication history. A resumed plan has these steps already.
   if (operation === 'create' || steps.some(({ kind }) => kind === 'replica-failover')) return [];
-  const found = new Map<string, NodeRef>();
-  for (const id of emptiedMasters(steps, topology)) {
-    const master = nodeById(topology, id);
-    for (const node of master === undefined ? [] : [master, ...replicasOf(topology, id)])
-      if (node.view !== undefined) found.set(node.id, refTo(node));
-  }
+  const found = new Map(emptiedShards(steps, topology).map(({ node }) => [node.id, node]));
   for (const step of steps) if (isNewFollower(step, steps)) found.set(step.node.id, step.node);
   return [...found.values()];
 }
@@ -35,24 +30,49 @@ export function withHeldFollowers(plan: Plan, nodes: readonly NodeRef[]): Plan {
   );
   const [first, last] = [concerns.indexOf(true), concerns.lastIndexOf(true)];
   if (nodes.length === 0 || first < 0) return plan;
-  const step = (allow: boolean): Step => ({ kind: 'replica-failover', nodes, allow });
+  const step = (held: readonly NodeRef[], allow: boolean): Step[] =>
+    held.length === 0 ? [] : [{ kind: 'replica-failover', nodes: held, allow }];
   const { steps } = plan;
+  // After its reset a node may have another ID, so its setting is restored before any node leaves.
+  const leaving = steps.findIndex(({ kind }, index) => kind === 'forget' && index > first && index < last);
+  const middle = leaving < 0 ? last + 1 : leaving;
+  const removed = new Set(stepsOf(steps.slice(middle, last + 1), 'forget').map(({ id }) => id));
   return {
     ...plan,
     steps: [
       ...steps.slice(0, first),
-      step(false),
-      ...steps.slice(first, last + 1),
-      step(true),
+      ...step(nodes, false),
+      ...steps.slice(first, middle),
+      ...step(
+        nodes.filter(({ id }) => removed.has(id)),
+        true,
+      ),
+      ...steps.slice(middle, last + 1),
+      ...step(
+        nodes.filter(({ id }) => !removed.has(id)),
+        true,
+      ),
       ...steps.slice(last + 1),
     ],
   };
 }
 
-/**
- * Masters that give up all their slots and get none: they and their replicas follow the master that takes the last
- * slot.
- */
+/** A master that gives up all its slots and gets none, or one of its replicas. */
+export interface EmptiedMember {
+  readonly node: NodeRef;
+  /** ID of that master. */
+  readonly emptiedId: string;
+}
+
+/** The members that answer. By default they follow the master that takes the last slot. */
+export function emptiedShards(steps: readonly Step[], topology: Topology): EmptiedMember[] {
+  return emptiedMasters(steps, topology).flatMap((emptiedId) =>
+    [nodeById(topology, emptiedId), ...replicasOf(topology, emptiedId)].flatMap((node) =>
+      node?.view === undefined ? [] : { node: refTo(node), emptiedId },
+    ),
+  );
+}
+
 function emptiedMasters(steps: readonly Step[], topology: Topology): string[] {
   const moves = stepsOf(steps, 'move-slots');
   const given = new Map<string, number>();
@@ -100,12 +120,19 @@ export interface Piece {
  * Splits the plan for execution, so that nodes are barred from elections just before masters give up their last
  * slots. If they were barred earlier, no replica could replace a master that fails while it still has slots.
  */
-export function inPieces(steps: readonly Step[]): Piece[] {
+export function inPieces({ steps, shards = [] }: Pick<Plan, 'steps' | 'shards'>): Piece[] {
   const whole = steps.map((step, index): Piece => ({ index, whole: step, step, begins: true, ends: true }));
   const hold = steps.findIndex((step) => step.kind === 'replica-failover' && !step.allow);
   if (hold < 0) return whole;
   const [early, late]: [Piece[], Piece[]] = [[], []];
-  const sources = new Set<string>();
+  const held = new Set(stepsOf(steps, 'replica-failover').flatMap(({ nodes }) => idsOf(nodes)));
+  // Sources whose moves stay whole: each part of an atomic migration costs a fork.
+  const sources = new Set(
+    shards
+      .map(({ master, replicas }) => idsOf([master, ...replicas]))
+      .filter((ids) => !ids.some((id) => held.has(id)))
+      .flat(),
+  );
   let end = hold + 1;
   while (steps[end]?.kind === 'move-slots') end++;
   // Backwards: the first move found for a source is its last.

@@ -1,75 +1,8 @@
 /** Finds how a plan weakens a cluster: masters that become replicas, too few voters, shards without a replica. Pure. */
 
 import { fewestMasters } from '../cluster/placement.ts';
-import { nameOfNode, slotOwners, type Topology } from '../cluster/topology.ts';
 import { counted } from '../core/counted.ts';
-import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { nameOfRef, type Plan } from './plan.ts';
-import { kindOf } from './steps/kinds.ts';
-import type { RoleChanges } from './steps/step-kind.ts';
-
-interface Role {
-  readonly name: string;
-  /** True if it does not answer or has no link to its master, so that it cannot be relied on to replace it. */
-  readonly isDown?: boolean;
-  slots: number;
-  masterId: string | undefined;
-}
-
-/** The members of a cluster by ID. */
-export type Roles = ReadonlyMap<string, Readonly<Role>>;
-
-export function rolesOf({ nodes }: Topology): Map<string, Role> {
-  return new Map(
-    nodes.map((node) => [
-      node.id,
-      {
-        name: nameOfNode(node),
-        isDown: node.view === undefined || node.view.masterLinkUp === false,
-        slots: node.slotCount,
-        masterId: node.masterId,
-      },
-    ]),
-  );
-}
-
-/** `staysMaster`: true for a node that does not follow its last slot (cluster-allow-replica-migration no). */
-export function rolesAfter({ steps }: Plan, topology: Topology, staysMaster: (id: string) => boolean): Roles {
-  const roles = rolesOf(topology);
-  const owners = slotOwners(topology);
-  const follow = (formerId: string, masterId: string): void => {
-    for (const [id, role] of roles)
-      if (id === formerId || role.masterId === formerId) role.masterId = masterId;
-  };
-  const kept = new Set<string>();
-  const changes: RoleChanges = {
-    move(slots, sourceId, targetId) {
-      const [source, target] = [roles.get(sourceId), roles.get(targetId)];
-      const left = [...SlotSet.fromRanges(slots)].filter((slot) => owners[slot]?.id !== targetId);
-      if (source === undefined || target === undefined || left.length === 0) return;
-      source.slots -= left.length;
-      target.slots += left.length;
-      if (source.slots === 0 && !kept.has(sourceId) && !staysMaster(sourceId)) follow(sourceId, targetId);
-    },
-    keepAsMaster: (id) => kept.add(id),
-    add(node) {
-      if (!roles.has(node.id)) roles.set(node.id, { name: nameOfRef(node), slots: 0, masterId: undefined });
-    },
-    remove: (id) => roles.delete(id),
-    setMaster(id, masterId) {
-      const role = roles.get(id);
-      if (role !== undefined) role.masterId = masterId;
-    },
-    promote(id, formerId) {
-      const [role, former] = [roles.get(id), roles.get(formerId)];
-      if (role === undefined || former === undefined || role.slots > 0) return;
-      follow(formerId, id);
-      [role.masterId, role.slots, former.slots] = [undefined, former.slots, 0];
-    },
-  };
-  for (const step of steps) kindOf(step).predict(step, changes);
-  return roles;
-}
+import type { Roles } from './predict-roles.ts';
 
 function countReplicas(roles: Roles, id: string): number {
   return [...roles.values()].filter(({ masterId, isDown }) => masterId === id && isDown !== true).length;

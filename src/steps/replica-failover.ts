@@ -2,6 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import { peerOfLine } from '../client/peer.ts';
+import { lineIn } from '../cluster/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
@@ -41,10 +42,11 @@ export async function replicaFailover(
 /**
  * `held`: the nodes that could win an election with the offset of another shard. They run a server with this bug, have a
  * replication history, and do not have the setting yet. `unheld`: those that would need it, but deny CONFIG. A node that
- * does not answer cannot be elected.
+ * does not answer cannot be elected. `always`: IDs of nodes to hold even without a history.
  */
 export async function nodesToHold(
   nodes: readonly NodeRef[],
+  always: readonly string[],
   { pool }: Pick<StepContext, 'pool'>,
 ): Promise<{ readonly held: NodeRef[]; readonly unheld: NodeRef[] }> {
   const questions = [
@@ -57,8 +59,8 @@ export async function nodesToHold(
       const asking = pool.at(node).pipeline(questions, { repeatable: true });
       const [setting, server, replication] = await asking.catch(ifFailed([]));
       const offset = infoNumber(parseInfo(String(replication)), 'master_repl_offset') ?? 0;
-      if (offset === 0 || !hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset'))
-        return 'safe';
+      const isNew = offset === 0 && !always.includes(node.id);
+      if (isNew || !hasBug(versionOf(parseInfo(String(server))), 'keeps-foreign-offset')) return 'safe';
       if (!Array.isArray(setting)) return 'unheld';
       return String(setting[1]) === 'no' ? 'held' : 'safe';
     }),
@@ -88,7 +90,10 @@ async function untilSynchronised(node: NodeRef, context: StepContext): Promise<v
       const master = await lineOfMaster(own.masterId, view.lines, context);
       // The node will follow the master of its master, but learns of it from gossip.
       if (master?.masterId !== undefined) return lacking;
-      if (master?.slots.length === 0) return elapsedMs > followsWithinMs ? undefined : lacking;
+      if (master?.slots.length === 0) {
+        const hasDecided = lineIn(view, master.id)?.slots.length === 0;
+        return hasDecided || elapsedMs > followsWithinMs ? undefined : lacking;
+      }
       if (view.masterLinkUp === true) return undefined;
       stillWaiting(context, `${lacking} yet`);
       return lacking;

@@ -4,13 +4,17 @@ import { type StepContext, waitFor } from '../context/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askLoadedNode } from './ask-loaded.ts';
+import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 
 export async function replicate(
   { node, master }: Replicate,
   context: StepContext,
 ): Promise<'done' | 'already'> {
   const view = await askLoadedNode(context, node);
-  if (view.lines.find(({ id }) => id === node.id)?.masterId === master.id) return 'already';
+  const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
+  if (masterId === master.id) return 'already';
+  // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.
+  if (masterId === undefined && view.keyCount > 0) await untilTrimmed(context.pool.at(node), context);
   const command = ['CLUSTER', 'REPLICATE', master.id];
   const giveUp = (reply: ReplyError) => refusal(node.address, command, reply);
   await waitFor(context, giveUp, async () => {

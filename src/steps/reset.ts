@@ -17,6 +17,7 @@ import { versionFrom } from '../protocol/text/server-replies.ts';
 import { askNode } from '../survey/ask-node.ts';
 import { killCommands, noteConnectedClients } from './disconnect-clients.ts';
 import { emptyFiles } from './empty-files.ts';
+import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 import { displacementOf, presenceOf } from './temporary-settings.ts';
 
 export async function reset({ node }: Reset, context: StepContext): Promise<'done' | 'already'> {
@@ -36,10 +37,11 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   const own = view.lines.find(({ id }) => id === node.id);
   const alone = view.lines.length === 1 && own?.masterId === undefined && own?.slots.length === 0;
   if (alone) return 'already';
-  if (view.keyCount > 0 && own?.masterId === undefined) {
+  const keys = own?.masterId === undefined && view.keyCount > 0 ? await keysThatStay(node, context) : 0;
+  if (keys > 0) {
     throw new TribError(
       'unsafe',
-      `${name} left the cluster but was not reset, because it is a master with ${counted(view.keyCount, 'key')}.`,
+      `${name} left the cluster but was not reset, because it is a master with ${counted(keys, 'key')}.`,
       {
         hint: 'If the keys are not needed, run FLUSHALL, then CLUSTER RESET SOFT on that node.',
       },
@@ -59,6 +61,12 @@ export async function reset({ node }: Reset, context: StepContext): Promise<'don
   noteConnectedClients(client, ofKills, context);
   await emptyFiles(node, context);
   return 'done';
+}
+
+/** Redis deletes the keys of an atomic migration after it has ended. */
+async function keysThatStay(node: NodeRef, context: StepContext): Promise<number> {
+  await untilTrimmed(context.pool.at(node), context);
+  return (await askNode(context.pool, node)).keyCount;
 }
 
 /** Undefined if the node does not answer. Throws a TribError if it refuses. */

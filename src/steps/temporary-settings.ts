@@ -1,6 +1,5 @@
 /** Manages directives that a plan changes temporarily, and restores them however the plan ends. */
 
-import { isDeepStrictEqual } from 'node:util';
 import { isRefused } from '../client/dial.ts';
 import type { Peer } from '../client/peer.ts';
 import { OtherServer } from '../client/proof.ts';
@@ -18,28 +17,36 @@ type SettingStep = Extract<Step, { readonly kind: 'replica-failover' | 'replica-
 
 /** Tracks changes that later steps of the plan would restore. */
 export class TemporarySettings {
-  #changes: SettingStep[] = [];
+  /** The changed nodes by ID, for each kind of step. */
+  readonly #changed = {
+    'replica-failover': new Map<string, NodeRef>(),
+    'replica-migration': new Map<string, NodeRef>(),
+  };
 
   begin(group: readonly Step[]): void {
-    for (const step of group) if (isSetting(step) && !step.allow) this.#changes.push(step);
+    for (const step of group.filter(isSetting))
+      if (!step.allow) for (const node of nodesOf(step)) this.#changed[step.kind].set(node.id, node);
   }
 
   end(group: readonly Step[]): void {
-    for (const step of group) {
-      if (isSetting(step) && step.allow)
-        this.#changes = this.#changes.filter(
-          (change) => !isDeepStrictEqual({ ...change, allow: true }, step),
-        );
-    }
+    for (const step of group.filter(isSetting))
+      if (step.allow) for (const { id } of nodesOf(step)) this.#changed[step.kind].delete(id);
   }
 
   /** Restores all settings at once after the plan ended early. */
   async setBack(context: Context): Promise<void> {
-    for (const change of this.#changes.splice(0)) {
-      if (change.kind === 'replica-failover') await setBack(change.nodes, noFailover, 'no', context);
-      else await setBack([change.node], allowMigration, 'yes', context);
-    }
+    const take = (kind: SettingStep['kind']): NodeRef[] => {
+      const nodes = [...this.#changed[kind].values()];
+      this.#changed[kind].clear();
+      return nodes;
+    };
+    await setBack(take('replica-migration'), allowMigration, 'yes', context);
+    await setBack(take('replica-failover'), noFailover, 'no', context);
   }
+}
+
+function nodesOf(step: SettingStep): readonly NodeRef[] {
+  return step.kind === 'replica-failover' ? step.nodes : [step.node];
 }
 
 function isSetting(step: Step): step is SettingStep {

@@ -31,7 +31,7 @@ describe('Nodes that become replicas in another shard', () => {
   it('are barred only when the last slot moves, so that they can be elected before', () => {
     const plan = giving(5462);
     const held = withHeldFollowers(plan, newFollowers(plan, cluster));
-    const pieces = inPieces(held.steps);
+    const pieces = inPieces(held);
     expect(pieces.map(({ index, begins, ends }) => [index, begins, ends])).toEqual([
       [1, true, false],
       [0, true, true],
@@ -43,6 +43,6 @@ describe('Nodes that become replicas in another shard', () => {
       { first: 5461, last: 10_921 },
       { first: 10_922, last: 10_922 },
     ]);
-    expect(inPieces(plan.steps).map(({ step }) => step)).toEqual(plan.steps);
+    expect(inPieces(plan).map(({ step }) => step)).toEqual(plan.steps);
   });
 });

@@ -4,7 +4,8 @@ import { planAddNode } from '../../src/operations/add-node/plan.ts';
 import { planDelNode } from '../../src/operations/del-node/plan.ts';
 import { planReshard } from '../../src/operations/reshard/plan.ts';
 import { defaultMoveOptions as options, type Plan } from '../../src/plan/plan.ts';
-import { rolesAfter, rolesOf, weakenings } from '../../src/plan/resilience.ts';
+import { predictRoles, rolesOf } from '../../src/plan/predict-roles.ts';
+import { weakenings } from '../../src/plan/resilience.ts';
 import { clusterOf, idOf, threeAndThree, topologyOf, viewOf } from '../helpers/fakes/views.ts';
 
 const cluster = clusterOf(threeAndThree);
@@ -14,7 +15,7 @@ const fewMasters = 'Only 2 masters will have slots. Automatic failover needs at 
 const warningsOf = (plan: Plan, topology: Topology, staysMaster = false): string[] =>
   weakenings(
     rolesOf(topology),
-    rolesAfter(plan, topology, () => staysMaster),
+    predictRoles(plan, topology, new Map(staysMaster ? [[idOf(3), 'no']] : [])).roles,
     'planned',
   );
 const reshard = (topology: Topology, target: number, slots: number): Plan =>

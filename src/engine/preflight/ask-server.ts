@@ -8,7 +8,6 @@ import { infoLoadedModules, infoModules, parseInfo } from '../../protocol/text/i
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { librariesIn } from '../../steps/copy-functions.ts';
-import { allowMigration } from '../../steps/temporary-settings.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 import type { Server } from './facts.ts';
 
@@ -17,7 +16,7 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
-    askSettings(client, [...writeSettings, ...requestLimitSettings, allowMigration]),
+    askSettings(client, [...writeSettings, ...requestLimitSettings]),
     askSettings(client, ['requirepass', 'masterauth']),
   ]);
   // Without it, the server would pass for one that has no keys and no limit.

@@ -6,8 +6,8 @@ import type { Setup } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import type { OperationOptions } from '../../context/options.ts';
 import type { NodeRef, Plan, Step } from '../../plan/plan.ts';
+import type { Prediction } from '../../plan/predict-roles.ts';
 import type { RuleResult } from '../../plan/reports.ts';
-import type { Roles } from '../../plan/resilience.ts';
 import type { StepOf } from '../../plan/steps/kinds.ts';
 import type { Way } from '../../plan/steps/step-kind.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
@@ -61,8 +61,7 @@ export interface Follower {
 }
 
 /** The cluster after the plan. */
-export interface Outlook {
-  readonly roles: Roles;
+export interface Outlook extends Prediction {
   /** min-replicas-to-write of the masters that lose replicas, by ID. */
   readonly minReplicas: ReadonlyMap<string, number>;
 }

@@ -86,7 +86,7 @@ export class Inspector {
           connect,
         );
       const flows = await this.#measure(routes, topology, connect);
-      const outlook = await askOutlook(present, topology, serversOf(routes), pool);
+      const outlook = await askOutlook(present, topology, pool);
       const facts = {
         outlook,
         modules: await askModuleFacts({ plan: present, topology, flows, outlook }, answers, connect),

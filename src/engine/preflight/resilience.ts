@@ -1,12 +1,14 @@
 /** Warns of a plan that leaves the cluster less able to survive a failure, before it runs and afterwards. */
 import type { ClientPool } from '../../client/pool.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
+import { emptiedShards } from '../../plan/hold-followers.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { losingReplicas, rolesAfter, rolesOf, weakenings } from '../../plan/resilience.ts';
-import { allowMigration } from '../../steps/temporary-settings.ts';
+import { predictRoles, rolesOf } from '../../plan/predict-roles.ts';
+import { losingReplicas, weakenings } from '../../plan/resilience.ts';
+import { askMigration } from '../../steps/replica-migration.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
 import { surveyNow } from '../../survey/survey.ts';
-import type { Facts, Outlook, Rule, Server } from './facts.ts';
+import type { Facts, Outlook, Rule } from './facts.ts';
 
 export const resilienceRule: Rule = {
   name: 'resilience',
@@ -17,22 +19,22 @@ export const resilienceRule: Rule = {
   },
 };
 
-/** `servers`: the ends of the moves. Throws a TribError. */
-export async function askOutlook(
-  plan: Plan,
-  topology: Topology,
-  servers: readonly Server[],
-  pool: ClientPool,
-): Promise<Outlook> {
+/** Throws a TribError. */
+export async function askOutlook(plan: Plan, topology: Topology, pool: ClientPool): Promise<Outlook> {
   const before = rolesOf(topology);
-  const staysMaster = (id: string): boolean =>
-    servers.find((server) => server.id === id)?.settings?.get(allowMigration) === 'no';
+  const migrations = emptiedShards(plan.steps, topology).map(
+    async ({ node }) => [node.id, await askMigration(node, pool)] as const,
+  );
+  const predicted = predictRoles(plan, topology, new Map(await Promise.all(migrations)));
   // A repair ends with a check, and assigns slots by steps that the prediction does not model.
-  const roles = plan.operation === 'fix' ? before : rolesAfter(plan, topology, staysMaster);
+  const { roles, fullSyncs } =
+    plan.operation === 'fix'
+      ? { roles: before, fullSyncs: predicted.fullSyncs.filter(({ cause }) => cause === 'step') }
+      : predicted;
   const quotas = losingReplicas(before, roles)
     .flatMap((id) => nodeById(topology, id)?.view ?? [])
     .map(async (node) => [node.id, (await askReplicaQuota(pool.at(node))).wanted] as const);
-  return { roles, minReplicas: new Map(await Promise.all(quotas)) };
+  return { roles, fullSyncs, minReplicas: new Map(await Promise.all(quotas)) };
 }
 
 /** The warnings of the rule, as far as they have come true. Throws a TribError if no node answers. */

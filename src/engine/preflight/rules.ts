@@ -7,6 +7,7 @@ import { functionsRule, usersRule } from './applications.ts';
 import { bestCopyRule } from './best-copy.ts';
 import { compactionsRule } from './compactions.ts';
 import { connectionsRule } from './connections.ts';
+import { copiesRule } from './copies.ts';
 import type { Facts, Rule } from './facts.ts';
 import { indexesRule } from './indexes.ts';
 import { loginsRule } from './logins.ts';
@@ -38,6 +39,7 @@ const rules: readonly Rule[] = [
   loginsRule,
   savedRule,
   resilienceRule,
+  copiesRule,
   connectionsRule,
 ];
 

@@ -22,9 +22,16 @@ import {
 import { advice } from '../../core/advice.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { type MoveOptions, type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
+import {
+  type MoveOptions,
+  type MoveSlots,
+  type PlainPlan,
+  plainPlan,
+  refTo,
+  type Step,
+} from '../../plan/plan.ts';
 import type { Room } from '../../plan/room.ts';
-import { replicateStep } from '../../plan/steps/replicate.ts';
+import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
 import { movesOff } from '../drain/plan.ts';
 
 export interface DelNodeRequest {
@@ -45,16 +52,20 @@ export function planDelNode(
   refuseLoss(topology, leaving, drain);
   const staying = othersThatAnswer(topology, leaving);
   const moves = drain ? movesOff(topology, leaving, room) : [];
+  const rehoming = rehomingSteps(
+    topology,
+    leaving,
+    moves.map(({ target }) => target.id),
+  );
+  // A replica that cannot be kept from following the last slot then has its final master at once.
+  const isLast = ({ target }: MoveSlots): boolean => target.id === rehoming[0]?.master.id;
   const steps: Step[] = [
-    ...moves,
+    ...moves.filter((move) => !isLast(move)),
+    ...moves.filter(isLast),
     ...(moves.length === 0
       ? []
       : [{ kind: 'wait-agreement', nodes: staying.map(refTo), roles: false } as const]),
-    ...rehomingSteps(
-      topology,
-      leaving,
-      moves.map(({ target }) => target.id),
-    ),
+    ...rehoming,
     ...leavingSteps(topology, leaving),
   ];
   return plainPlan('del-node', seedBeside(topology, leaving), steps, options);
@@ -97,11 +108,11 @@ export function othersThatAnswer(topology: Topology, leaving: ClusterNode): Clus
  * Gives each replica of the node another master. The leaving master is excluded: without its replicas it would be the
  * first choice.
  */
-function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: readonly string[]): Step[] {
+function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: readonly string[]): Replicate[] {
   const promised = new Map<string, number>();
   return replicasOf(topology, leaving.id)
     .filter(({ view }) => view !== undefined)
-    .map((replica): Step => {
+    .map((replica): Replicate => {
       const request = { host: homeAddressOf(replica).host, except: new Set([leaving.id]), promised };
       const master = homeFor(topology, request);
       if (master === undefined) {
@@ -112,7 +123,7 @@ function rehomingSteps(topology: Topology, leaving: ClusterNode, takerIds: reado
       promised.set(master.id, (promised.get(master.id) ?? 0) + 1);
       return {
         ...replicateStep(replica, master),
-        // A replica follows its master's last slot to the new owner by itself.
+        // Unless it is pinned, a replica follows its master's last slot to the new owner.
         ...(takerIds.length === 0 ? {} : { passingMasterIds: [...takerIds] }),
       };
     });

@@ -9,6 +9,7 @@ import {
   type ClusterNode,
   inOrder,
   nodeById,
+  replicasOf,
   type Topology,
 } from '../../cluster/topology.ts';
 import { advice } from '../../core/advice.ts';
@@ -24,7 +25,7 @@ import {
   type Step,
 } from '../../plan/plan.ts';
 import { moveStep, type Transfer } from '../../plan/steps/move-slots.ts';
-import { replicateStep } from '../../plan/steps/replicate.ts';
+import { type Replicate, replicateStep } from '../../plan/steps/replicate.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { functionSteps, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, refuseLoss } from '../del-node/plan.ts';
@@ -63,6 +64,16 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
     ...joining.map(({ node }) => node),
   ].map(refTo);
   const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
+  const following = replicaSteps(request.layout, roster, cluster, transfers);
+  const demoted = following.filter(
+    ({ node }) =>
+      replicasOf(cluster, node.id).length > 0 &&
+      !roster.failovers.some(({ master }) => master.id === node.id),
+  );
+  const losesMaster = ({ masterId }: ClusterNode): boolean =>
+    demoted.some(({ node }) => node.id === masterId);
+  const newcomers = joining.map(({ node }) => node);
+  const leave = (nodes: readonly ClusterNode[]): Step[] => leavingTogether(cluster, nodes, newcomers);
   const work: Step[][] = [
     joinSteps(found, roster, all),
     roster.failovers.map(({ replica, master }) => ({
@@ -77,12 +88,13 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
       ...transfers.map(moveStep),
       ...stayingSteps(roster, true),
     ],
-    replicaSteps(request.layout, roster, cluster, transfers),
-    ...leavingTogether(
-      cluster,
-      leaving,
-      joining.map(({ node }) => node),
-    ),
+    // A replica follows its master into another shard, so it gets its own master or leaves before that.
+    following.filter((step) => !demoted.includes(step)),
+    leave(leaving.filter(losesMaster)),
+    demoted,
+    // Replicas leave first, since a replica cannot forget its master.
+    leave(leaving.filter((node) => node.role === 'replica' && !losesMaster(node))),
+    leave(leaving.filter(({ role }) => role === 'master')),
   ];
   const steps = work.flatMap((part) => (part.length === 0 ? [] : [...part, waitForAll]));
   return plainPlan('topology', seedOf(request.layout, roster, cluster), steps, request.options);
@@ -148,10 +160,10 @@ function replicaSteps(
   roster: Roster,
   cluster: Topology,
   transfers: readonly Transfer[],
-): Step[] {
+): Replicate[] {
   const drained = new Set(roster.holders.filter(({ weight }) => weight === 0).map(({ node }) => node.id));
   const takers = transfers.filter(({ source }) => drained.has(source.id)).map(({ target }) => target.id);
-  return layout.nodes.flatMap((node): Step[] => {
+  return layout.nodes.flatMap((node): Replicate[] => {
     const [own, master] = [roster.nodeOf(node), masterNodeOf(node, roster)];
     if (own === undefined || master === undefined) return [];
     const follows = masterAfterFailovers(own, roster);
@@ -179,23 +191,14 @@ function masterAfterFailovers(node: ClusterNode, { failovers }: Roster): string 
   return replaced === undefined ? node.masterId : replaced.replica.id;
 }
 
-/**
- * Replicas leave first, since a replica cannot forget its master. All nodes forget a leaving node before it is reset.
- */
+/** All nodes forget a leaving node before it is reset. */
 function leavingTogether(
   cluster: Topology,
   leaving: readonly ClusterNode[],
   newcomers: readonly ClusterNode[],
-): Step[][] {
-  return (['replica', 'master'] as const).map((role) => {
-    const steps = leaving
-      .filter((node) => node.role === role)
-      .flatMap((node) => leavingSteps(cluster, node, ...newcomers));
-    return [
-      ...steps.filter(({ kind }) => kind === 'forget'),
-      ...steps.filter(({ kind }) => kind === 'reset'),
-    ];
-  });
+): Step[] {
+  const steps = leaving.flatMap((node) => leavingSteps(cluster, node, ...newcomers));
+  return [...steps.filter(({ kind }) => kind === 'forget'), ...steps.filter(({ kind }) => kind === 'reset')];
 }
 
 /** The address of a layout node that is in the cluster. */

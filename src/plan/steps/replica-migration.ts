@@ -1,30 +1,39 @@
 /**
- * Plans the step that allows or prevents a master without slots from becoming a replica of the master that took its
- * last one. It sets the directive cluster-allow-replica-migration.
+ * Plans the step that allows or prevents a node from becoming a replica of the master that takes the last slot of its
+ * shard. It sets the directive cluster-allow-replica-migration.
  */
+import * as v from 'valibot';
 import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface ReplicaMigration {
   readonly kind: 'replica-migration';
   readonly node: NodeRef;
   readonly allow: boolean;
+  /**
+   * ID of the master that gives up its slots, if the step only spares the node a full synchronization. It then means
+   * exactly this node, and the plan can continue without it. Otherwise it means the master of a shard, which must stay one.
+   */
+  readonly emptiedId?: string;
 }
 
 export const replicaMigrationKind: StepKind<ReplicaMigration> = {
-  schema: ({ node, flag }) => ({ node, allow: flag }),
-  describe: ({ node, allow }) =>
-    allow
-      ? `set cluster-allow-replica-migration of ${nameOfRef(node)} back to yes`
-      : `set cluster-allow-replica-migration of ${nameOfRef(node)} to no temporarily, so that it stays a master`,
-  needs: ({ node }) => [node],
+  schema: ({ node, flag, text }) => ({ node, allow: flag, emptiedId: v.optional(text) }),
+  describe({ node, allow, emptiedId = node.id }) {
+    const setting = `cluster-allow-replica-migration of ${nameOfRef(node)}`;
+    if (allow) return `set ${setting} back to yes`;
+    const effect = emptiedId === node.id ? 'stays a master' : 'does not follow the last slot of its master';
+    return `set ${setting} to no temporarily, so that it ${effect}`;
+  },
+  needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),
   whyNot: () => [],
   rights: ({ node }) => on([node], 'config|set'),
   routes: none,
   changes: none,
   discards: none,
-  predict: ({ node }, roles) => roles.keepAsMaster(node.id),
+  predict: ({ node }, roles) => roles.pin(node.id),
   isDone: notShown,
   runs: 'together',
   pacing: 'none',
-  follow: (step, masterNow) => ({ ...step, node: masterNow(step.node) }),
+  follow: (step, masterNow) =>
+    step.emptiedId === undefined ? { ...step, node: masterNow(step.node) } : step,
 };

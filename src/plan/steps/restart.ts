@@ -50,7 +50,7 @@ export const restartKind: StepKind<Restart> = {
   routes: none,
   changes: ({ node }) => [node.id],
   discards: none,
-  predict: none,
+  predict: ({ node, runId }, roles) => roles.restart(node.id, runId),
   isDone: (step, { topology }) => restartedNode(step, topology) !== undefined,
   runs: 'alone',
   pacing: 'none',

@@ -107,12 +107,14 @@ export type Discard =
 /** The changes that the prediction of roles models (plan/resilience.ts). */
 export interface RoleChanges {
   move(slots: readonly SlotRange[], sourceId: string, targetId: string): void;
-  /** The node stays a master when it gives up its last slot. */
-  keepAsMaster(id: string): void;
+  /** The node does not follow the last slot of its shard. */
+  pin(id: string): void;
   add(node: NodeRef): void;
   remove(id: string): void;
   setMaster(id: string, masterId: string | undefined): void;
   promote(id: string, formerId: string): void;
+  /** Restarts the node, if it still has this run ID. */
+  restart(id: string, runId: string): void;
 }
 
 /** What shows how far an unfinished plan has come. */

@@ -90,7 +90,7 @@ async function hasLostTarget(client: NodeClient, { targetId }: SlotMigration): P
 }
 
 /** Waits as long as the node makes progress. */
-async function untilTrimmed(client: NodeClient, context: StepContext): Promise<void> {
+export async function untilTrimmed(client: NodeClient, context: StepContext): Promise<void> {
   const ask = async (): Promise<number | undefined> =>
     keysToTrim(parseInfo(String(await client.callOrFail(['CLUSTER', 'INFO'], { repeatable: true }))));
   let left = await ask();

@@ -1,0 +1,58 @@
+/**
+ * Keeps the members of a shard from following its last slot, if the plan removes them or gives them a master
+ * afterwards. Each would cost the new owner a fork and a copy of all its data, only to discard it. Pure.
+ */
+
+import { nodeById, type Topology } from '../cluster/topology.ts';
+import { type EmptiedMember, emptiedShards } from './hold-followers.ts';
+import type { Plan } from './plan.ts';
+import { type Step, stepsOf } from './steps/kinds.ts';
+
+export function membersToPin({ steps }: Plan, topology: Topology): EmptiedMember[] {
+  // A resumed plan has its steps already.
+  const isComplete = steps.some(
+    (step) =>
+      step.kind === 'replica-failover' || (step.kind === 'replica-migration' && step.emptiedId !== undefined),
+  );
+  if (isComplete) return [];
+  const placed = new Set([
+    ...stepsOf(steps, 'forget').map(({ id }) => id),
+    ...stepsOf(steps, 'replicate').map(({ node }) => node.id),
+  ]);
+  return emptiedShards(steps, topology).filter(({ node }) => placed.has(node.id));
+}
+
+/** The plan with `members` pinned from before its first move until after its last. */
+export function withPinnedMembers(plan: Plan, members: readonly EmptiedMember[]): Plan {
+  if (members.length === 0) return plan;
+  const { steps } = plan;
+  const kinds = steps.map(({ kind }) => kind);
+  const [first, end] = [kinds.indexOf('move-slots'), kinds.lastIndexOf('move-slots') + 1];
+  const around = (allow: boolean): Step[] =>
+    members.map((member) => ({ kind: 'replica-migration', ...member, allow }));
+  return {
+    ...plan,
+    steps: [
+      ...steps.slice(0, first),
+      ...around(false),
+      ...steps.slice(first, end),
+      ...around(true),
+      ...steps.slice(end),
+    ],
+  };
+}
+
+/**
+ * IDs of the members whose slots go to a master that has none. If it claimed them all at once, Redis would take that for
+ * a failover, and they would follow it although they are pinned (cluster.c clusterUpdateSlotsConfigWith).
+ */
+export function withEmptyTaker(
+  members: readonly EmptiedMember[],
+  { steps }: Plan,
+  topology: Topology,
+): string[] {
+  const sources = stepsOf(steps, 'move-slots')
+    .filter(({ target }) => (nodeById(topology, target.id)?.slotCount ?? 0) === 0)
+    .map(({ source }) => source.id);
+  return members.filter(({ emptiedId }) => sources.includes(emptiedId)).map(({ node }) => node.id);
+}
