@@ -2,6 +2,7 @@
 
 import { nameOfNode, nodeById, slotOwners, type Topology } from '../cluster/topology.ts';
 import { type SlotRange, SlotSet } from '../protocol/slots/slot-set.ts';
+import { inPieces } from './hold-followers.ts';
 import { type NodeRef, nameOfRef, type Plan } from './plan.ts';
 import { kindOf } from './steps/kinds.ts';
 import type { RoleChanges } from './steps/step-kind.ts';
@@ -53,9 +54,9 @@ export interface Prediction {
 /** The value of cluster-allow-replica-migration by node ID, where it is known. */
 type Migrations = ReadonlyMap<string, string | undefined>;
 
-export function predictRoles({ steps }: Plan, topology: Topology, migrations: Migrations): Prediction {
+export function predictRoles(plan: Plan, topology: Topology, migrations: Migrations): Prediction {
   const predictor = new Predictor(topology, migrations);
-  for (const step of steps) kindOf(step).predict(step, predictor);
+  for (const { step } of inPieces(plan)) kindOf(step).predict(step, predictor);
   return { roles: predictor.roles, fullSyncs: predictor.fullSyncs };
 }
 
