@@ -65,9 +65,10 @@ export function planApplyLayout(found: FoundCluster, request: ApplyLayoutRequest
   ].map(refTo);
   const waitForAll: Step = { kind: 'wait-agreement', nodes: all, roles: true };
   const following = replicaSteps(request.layout, roster, cluster, transfers);
+  const placed = new Set([...leaving, ...following.map(({ node }) => node)].map(({ id }) => id));
   const demoted = following.filter(
     ({ node }) =>
-      replicasOf(cluster, node.id).length > 0 &&
+      replicasOf(cluster, node.id).some(({ id }) => placed.has(id)) &&
       !roster.failovers.some(({ master }) => master.id === node.id),
   );
   const losesMaster = ({ masterId }: ClusterNode): boolean =>
