@@ -6,6 +6,7 @@ import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/data/intact.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/servers/clusters.ts';
+import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { meet, staysMaster } from './rebalance.shared.ts';
 
@@ -70,8 +71,10 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
     it('accepts weights in every notation, and weight 0 drains a master', async () => {
       const [a, b, c] = [live.idOf(0), `:${live.ports[1]}`, live.idOf(2).slice(0, 12)];
       const words = ['--weight', `${a}=2,${b}=0.5`, '--weight', `${c}=0`, `${live.idOf(3)}=1.5`];
+      const copies = await countCopies(live);
       const done = await trib(['rebalance', first, ...words, '--json']);
       expect([done.code, done.stderr]).toEqual([0, '']);
+      await copies.expect(0, done.stdout);
       // 16384 slots for a total weight of 6.
       const exact = [5461.33, 1365.33, 0, 4096, 2730.67, 2730.67];
       const off = (await slotCountsOf(live)).map((count, index) => Math.abs(count - (exact[index] ?? 0)));

@@ -10,6 +10,7 @@ import { PendingFiles } from '../../src/operations/restart/pending-files.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { startSupervisor } from '../helpers/programs/supervisor.ts';
+import { countCopies } from '../helpers/servers/copies.ts';
 import { until } from '../helpers/servers/servers.ts';
 import {
   expectRestored,
@@ -29,11 +30,13 @@ useSetUp();
 describe('trib restart', () => {
   it('restarts each node once and as a replica, although trib is killed while the command runs', async () => {
     await start(1);
+    const copies = await countCopies(live);
     let isHeld = true;
     const roles: string[] = [];
     const { command, orders } = await startSupervisor(async (order) => {
       await until(() => !isHeld, 'the resumed run');
       roles.push(await roleOf(nodeOn(order.port)));
+      await copies.sample();
       await restartEmpty(order);
     });
     const first = startTrib(['restart', seed, '-y', '--exec', command]);
@@ -53,6 +56,7 @@ describe('trib restart', () => {
     );
     expect(roles).toEqual(['slave', 'slave']);
     expect(readdirSync(dir)).toEqual([]);
+    await copies.expect(2, first.stdout);
     await expectRestored();
   });
 

@@ -5,6 +5,7 @@ import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNothingLost } from '../helpers/data/intact.ts';
 import { type Ran, redisCli, trib, tribScript } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
+import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOnRedis7, inTier, needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { fileOf } from './topology.shared.ts';
@@ -125,9 +126,11 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
         ].sort(),
       );
       const traffic = startTraffic(live.ports[2] ?? 0, 4);
+      const copies = await countCopies(live);
       const applied = await trib(['apply', turned, '--yes'], { timeoutMs: 120_000 });
       const { lostWrites, wrongReads, writes } = await traffic.stop();
       expect([applied.code, applied.stderr]).toEqual([0, '']);
+      await copies.expect(3, applied.stdout);
       await expect(said(applied.stdout)).toMatchFileSnapshot('../transcripts/apply-topology.txt');
       expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
       expect(writes).toBeGreaterThan(0);

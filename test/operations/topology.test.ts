@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startAlone } from '../helpers/servers/clusters.ts';
+import { startAlone, startCluster, textsOf } from '../helpers/servers/clusters.ts';
+import { countCopies } from '../helpers/servers/copies.ts';
 import { fileOf } from './topology.shared.ts';
 
 it('swaps the roles of bundled nodes', async () => {
@@ -12,6 +14,25 @@ it('swaps the roles of bundled nodes', async () => {
     const swapped = await trib(['apply', after, '--yes', '--allow-few-masters']);
     expect([swapped.code, swapped.stderr]).toEqual([0, '']);
     expect((await trib(['diff', after])).code).toBe(0);
+  } finally {
+    await live.stop();
+  }
+});
+
+it('removes the replica of a master before that becomes a replica, so that only one of them copies', async () => {
+  const live = await startCluster(4, { engine: 'bundled', replicas: 1 });
+  try {
+    await loadDataset(live.ports[0] ?? 0, makeDataset(100, 20_261_227, Date.now()));
+    const nodes = ['n1', '{ address: n2, replica-of: n1 }', '{ address: n3, replica-of: n1 }'];
+    const file = await fileOf(live, 'one-shard.yaml', `nodes: [${nodes.join(', ')}]`);
+    const copies = await countCopies(live);
+    const applied = await trib(['apply', file, '--prune', '--yes', '--allow-few-masters']);
+    expect([applied.code, applied.stderr]).toEqual([0, '']);
+    await copies.expect(1, applied.stdout);
+    for (const text of await textsOf(live, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))
+      expect(text).toMatch(/yes$/);
+    for (const text of await textsOf(live, 'CONFIG', 'GET', 'cluster-replica-no-failover'))
+      expect(text).toMatch(/no$/);
   } finally {
     await live.stop();
   }

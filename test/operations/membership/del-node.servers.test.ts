@@ -1,10 +1,12 @@
 import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
+import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
+import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -51,11 +53,15 @@ describeOnRedis7(
       await until(() => traffic.writes > 100, 'traffic');
       const before = await live.topology();
       const [replica] = replicasOf(before, live.idOf(0));
+      const copies = await countCopies(live);
       // HOST:PORT is the node to remove.
       const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
       expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
       expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
       await expectUndisturbed(traffic);
+      await copies.expect(1, removed.stdout);
+      for (const text of await textsOf(live, 'CONFIG', 'GET', 'cluster-allow-replica-migration'))
+        expect(text).toMatch(/yes$/);
       await expectNothingLost(live.ports[1] ?? 0, dataset);
       const topology = await live.topology(1);
       expect(topology.nodes).toHaveLength(5);
@@ -76,8 +82,14 @@ describeOn(allEngines, (engine) => {
     const [, seed = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_121, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
+    // Beside a tracking client, Redis deletes the keys of an atomic migration one by one after it has ended.
+    const tracking = await RawConnection.open(live.ports[0] ?? 0);
+    await tracking.call('CLIENT', 'TRACKING', 'ON');
+    const copies = await countCopies(live);
     const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes']);
+    tracking.close();
     expect([removed.code, removed.stderr]).toEqual([0, '']);
+    await copies.expect(0, removed.stdout);
     await expectNothingLost(live.ports[1] ?? 0, dataset);
     expect((await live.topology(1)).nodes).toHaveLength(3);
     expect(await live.linesOf(0)).toHaveLength(1);

@@ -5,6 +5,7 @@ import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -26,6 +27,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
     await until(() => traffic.writes > 100, 'traffic');
     const words = ['replace-node', seed, live.addresses[0] ?? '', live.addresses[6] ?? ''];
+    let copies = await countCopies(live);
     const replaced = await trib([...words, '--yes', '--json']);
     expect([replaced.code, replaced.stderr]).toEqual([0, '']);
     expect(JSON.parse(replaced.stdout)).toMatchObject({
@@ -35,6 +37,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     });
     await until(() => traffic.writes > 500, 'more traffic');
     await expectUndisturbed(traffic);
+    await copies.expect(1, replaced.stdout);
     await expectNothingLost(live.ports[1] ?? 0, dataset);
     const topology = await live.topology(1);
     expect(topology.nodes).toHaveLength(6);
@@ -45,9 +48,11 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     // Replace a replica too, and compare the output.
     const index = [0, 1, 2, 3, 4, 5, 6, 7].find((at) => live.idOf(at) === follower?.id) ?? -1;
     const again = ['replace-node', seed, live.idOf(index), live.addresses[7] ?? '', '--yes'];
+    copies = await countCopies(live);
     const second = await trib(again);
     expect([second.code, second.stderr]).toEqual([0, '']);
     expect(second.stdout).toContain('[OK] The node was replaced.');
+    await copies.expect(1, second.stdout);
     const now = await live.topology(1);
     expect([nodeById(now, live.idOf(7))?.masterId, nodeById(now, live.idOf(index))]).toEqual([
       live.idOf(6),
@@ -117,8 +122,10 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         '--yes',
       ];
       expect((await trib(moved)).code).toBe(0);
+      const copies = await countCopies(live);
       const drained = await trib(['drain', seed, live.idOf(3)], { input: 'yes\n' });
       expect([drained.code, drained.stderr]).toEqual([0, '']);
+      await copies.expect(1, drained.stdout);
       const text = live.normalise(drained.stdout);
       expect(text).toContain('>>> Set cluster-allow-replica-migration of 127.0.0.1:7004 to no temporarily');
       expect(text).toMatch(
@@ -145,8 +152,10 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     it('drain reports a drained master that became a replica', async () => {
       live = await startCluster(4, redis7);
       await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
+      const copies = await countCopies(live);
       const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
       expect([drained.code, drained.stderr]).toEqual([0, '']);
+      await copies.expect(1, drained.stdout);
       expect(live.normalise(drained.stdout)).toMatch(
         /\[NOTE\] 127.0.0.1:7004 became a replica of 127.0.0.1:700\d, which took the last slot of the node/,
       );
