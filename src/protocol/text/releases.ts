@@ -48,12 +48,25 @@ type Trait =
   | 'uses-extension-4';
 
 /** Known bugs that trib works around. A later release is assumed to have a bug until its row says that it is fixed. */
-type Bug =
+export type Bug =
+  /**
+   * A master that propagates writes crashes if it redirects a command for an expired key of a migrating slot
+   * (redis#11176). Observed on Redis 7.0.0 and 7.0.4.
+   */
+  | 'crashes-at-expiry-in-open-slot'
+  /**
+   * A master crashes if it redirects a client that is blocked in XREADGROUP, as after MIGRATE of its stream (redis#13311,
+   * valkey#526). Observed on Redis 7.2.0, 7.2.4 and 7.2.5. The source of an import redirects nobody, and survives.
+   */
+  | 'crashes-with-blocked-consumers'
   /**
    * The server crashes if a connection with CLIENT NO-TOUCH names a key of a migrating slot, or wakes a blocked client
-   * (db.c lookupKey; redis#14415, valkey#2347). Observed on Redis 8.0.6 and Valkey 8.1.1.
+   * (db.c lookupKey; redis#14415, valkey#2347). Observed on Redis 8.0.6 and Valkey 8.1.1. Assumed for Valkey 7.2 and 8.0,
+   * where its first release and its fix are unknown.
    */
   | 'crashes-with-no-touch'
+  /** CLIENT TRACKING with BCAST crashes the server (redis#7387). */
+  | 'crashes-with-tracking'
   /** Redis 7.0 may return a slot to its former owner (cluster.c, owner_not_claiming_slot); see redis70-stale-claims.ts. */
   | 'doubts-slot-owners'
   /**
@@ -70,17 +83,27 @@ type Bug =
    * A replica that was moved to another shard reports the offset of its former master until it is synchronised. Valkey 8
    * reports 0 (valkey replication.c, replicationSetPrimary). Observed on Redis 7.0 and 8.0.
    */
-  | 'keeps-foreign-offset';
+  | 'keeps-foreign-offset'
+  /** CLIENT PAUSE lasts until the end of any earlier pause, even after UNPAUSE (redis#9477). Observed on Redis 6.2.5. */
+  | 'keeps-former-pause'
+  /**
+   * With more than about 8 ranges, the source of CLUSTER MIGRATESLOTS uses freed memory, and hangs or crashes
+   * (valkey#3283). Observed on Valkey 9.0.3.
+   */
+  | 'overflows-slot-ranges'
+  /** CONFIG REWRITE removes the lines `include` and `rename-command` (redis#10761). Observed on Redis 7.0.0. */
+  | 'rewrite-drops-lines';
 
 interface Release {
-  readonly since: readonly [major: number, minor: number, patch?: number];
+  readonly since: readonly [major: number, minor: number];
   /** Version of its files and DUMP payloads (RDB_VERSION in rdb.h). */
   readonly rdb: number;
   /** The tests run on this release. */
   readonly tested?: true;
   readonly adds?: readonly Trait[];
   readonly bugs?: readonly Bug[];
-  readonly fixes?: readonly Bug[];
+  /** The bugs that end in this series, each with the first patch level that is free of it. */
+  readonly fixes?: Readonly<Partial<Record<Bug, number>>>;
 }
 
 const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Release[]]>> = {
@@ -89,31 +112,47 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
     { since: [3, 2], rdb: 7 },
     { since: [4, 0], rdb: 8 },
     { since: [5, 0], rdb: 9 },
-    { since: [6, 0], rdb: 9, tested: true },
-    { since: [6, 2], rdb: 9, tested: true, adds: ['pauses-writes'], fixes: ['hands-over-only-writes'] },
+    {
+      since: [6, 0],
+      rdb: 9,
+      tested: true,
+      bugs: ['crashes-with-tracking'],
+      fixes: { 'crashes-with-tracking': 6 },
+    },
+    {
+      since: [6, 2],
+      rdb: 9,
+      tested: true,
+      adds: ['pauses-writes'],
+      bugs: ['keeps-former-pause'],
+      fixes: { 'hands-over-only-writes': 0, 'keeps-former-pause': 6 },
+    },
     {
       since: [7, 0],
       rdb: 10,
       tested: true,
       adds: ['announces-taken-slots', 'info-sections'],
-      bugs: ['doubts-slot-owners'],
+      bugs: ['crashes-at-expiry-in-open-slot', 'doubts-slot-owners', 'rewrite-drops-lines'],
+      fixes: { 'rewrite-drops-lines': 1, 'crashes-at-expiry-in-open-slot': 5 },
     },
     {
       since: [7, 2],
       rdb: 11,
       tested: true,
       adds: ['gossips-forgotten-nodes', 'no-touch'],
-      fixes: ['doubts-slot-owners'],
+      bugs: ['crashes-with-blocked-consumers'],
+      fixes: { 'doubts-slot-owners': 0, 'crashes-with-blocked-consumers': 7 },
     },
     { since: [7, 4], rdb: 12, tested: true },
     { since: [8, 0], rdb: 12, tested: true, adds: ['uses-extension-4'], bugs: ['crashes-with-no-touch'] },
+    { since: [8, 2], rdb: 12, fixes: { 'crashes-with-no-touch': 7 } },
     {
       since: [8, 4],
       rdb: 12,
       adds: ['atomic-migration', 'hides-unowned-keys'],
       bugs: ['drops-refused-imports'],
     },
-    { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'], fixes: ['crashes-with-no-touch'] },
+    { since: [8, 6], rdb: 13, tested: true, adds: ['names-slot-counters'] },
     { since: [8, 8], rdb: 14, tested: true },
   ],
   valkey: [
@@ -127,16 +166,29 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
         'no-touch',
         'pauses-writes',
       ],
-      bugs: ['crashes-with-no-touch', 'keeps-foreign-offset'],
+      bugs: ['crashes-with-blocked-consumers', 'crashes-with-no-touch', 'keeps-foreign-offset'],
+      fixes: { 'crashes-with-blocked-consumers': 6 },
     },
     {
       since: [8, 0],
       rdb: 11,
       adds: ['replicates-setslot', 'takes-unclaimed-imports'],
-      fixes: ['keeps-foreign-offset'],
+      fixes: { 'keeps-foreign-offset': 0 },
     },
-    { since: [8, 1], rdb: 11, tested: true, adds: ['uses-extension-4'] },
-    { since: [9, 0], rdb: 80, adds: ['atomic-migration'], fixes: ['crashes-with-no-touch'] },
+    {
+      since: [8, 1],
+      rdb: 11,
+      tested: true,
+      adds: ['uses-extension-4'],
+      fixes: { 'crashes-with-no-touch': 4 },
+    },
+    {
+      since: [9, 0],
+      rdb: 80,
+      adds: ['atomic-migration'],
+      bugs: ['overflows-slot-ranges'],
+      fixes: { 'overflows-slot-ranges': 5 },
+    },
     { since: [9, 1], rdb: 80, tested: true },
   ],
 };
@@ -146,15 +198,10 @@ function compareSeries({ major, minor }: ServerVersion, { since }: Release): num
   return major - since[0] || minor - since[1];
 }
 
-/** Negative if the version is older than the release. */
-function compare(version: ServerVersion, release: Release): number {
-  return compareSeries(version, release) || version.patch - (release.since[2] ?? 0);
-}
-
 /** The releases up to a version, the latest first. */
 function historyOf(version: ServerVersion): readonly [...Release[], Release] {
   const [first, ...later] = releases[version.brand];
-  return [...later.filter((release) => compare(version, release) >= 0).reverse(), first];
+  return [...later.filter((release) => compareSeries(version, release) >= 0).reverse(), first];
 }
 
 export function hasTrait(version: ServerVersion, trait: Trait): boolean {
@@ -162,8 +209,12 @@ export function hasTrait(version: ServerVersion, trait: Trait): boolean {
 }
 
 export function hasBug(version: ServerVersion, bug: Bug): boolean {
-  const latest = historyOf(version).find(({ bugs = [], fixes = [] }) => [...bugs, ...fixes].includes(bug));
-  return latest?.bugs?.includes(bug) === true;
+  for (const release of historyOf(version)) {
+    const fixedIn = release.fixes?.[bug];
+    if (fixedIn !== undefined) return compareSeries(version, release) === 0 && version.patch < fixedIn;
+    if (release.bugs?.includes(bug)) return true;
+  }
+  return false;
 }
 
 /** The RDB version that the server writes, and the newest of its family that it reads. */

@@ -1,0 +1,36 @@
+/** Decides from the INFO of a server whether trib must avoid one of the bugs in releases.ts. */
+import { type InfoFields, infoVolatileKeys } from './info.ts';
+import { type Bug, hasBug, hasTrait } from './releases.ts';
+import { brandedVersion, isBundledNode, versionOf } from './server-replies.ts';
+
+/** The bundled node reports the version of a Redis, but has none of its code. */
+export function serverHasBug(info: InfoFields, bug: Bug): boolean {
+  return hasBug(versionOf(info), bug) && !isBundledNode(info);
+}
+
+/** True if reading a key of a slot that this master migrates can crash it. Needs the default sections of INFO. */
+export function crashesAtExpiry(info: InfoFields): boolean {
+  const isOn = (field: string): boolean => info.get(field) === '1';
+  return (
+    serverHasBug(info, 'crashes-at-expiry-in-open-slot') &&
+    isOn('cluster_enabled') &&
+    (isOn('aof_enabled') || isOn('repl_backlog_active')) &&
+    infoVolatileKeys(info) > 0
+  );
+}
+
+/** True if writes can be paused for years, as by the lock of a cutover, and that ends for good with CLIENT UNPAUSE. */
+export function canLockWrites(info: InfoFields): boolean {
+  return hasTrait(versionOf(info), 'pauses-writes') && !serverHasBug(info, 'keeps-former-pause');
+}
+
+/** Why trib must not send CONFIG REWRITE to a server that has a configuration file; otherwise undefined. */
+export function whyNoRewrite(info: InfoFields): string | undefined {
+  if (!info.get('config_file') || !serverHasBug(info, 'rewrite-drops-lines')) return undefined;
+  return `CONFIG REWRITE of ${brandedVersion(info)} removes the include and rename-command lines`;
+}
+
+/** True if the server has a configuration file, and CONFIG REWRITE does it no harm. */
+export function canRewrite(info: InfoFields): boolean {
+  return Boolean(info.get('config_file')) && whyNoRewrite(info) === undefined;
+}

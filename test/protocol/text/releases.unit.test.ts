@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest';
+import { parseInfo } from '../../../src/protocol/text/info.ts';
+import type { Bug } from '../../../src/protocol/text/releases.ts';
+import {
+  canLockWrites,
+  canRewrite,
+  crashesAtExpiry,
+  serverHasBug,
+  whyNoRewrite,
+} from '../../../src/protocol/text/server-bugs.ts';
+
+/** "v9.0.3" is a Valkey. */
+const infoOf = (version: string, ...fields: string[]) =>
+  parseInfo(
+    [
+      version.startsWith('v') ? `valkey_version:${version.slice(1)}` : `redis_version:${version}`,
+      ...fields,
+    ].join('\n'),
+  );
+
+it.each<[Bug, affected: string, safe: string]>([
+  [
+    'crashes-with-no-touch',
+    '8.0.0 8.0.9 8.2.6 v7.2.5 v7.2.14 v8.0.10 v8.1.3',
+    '7.2.0 7.4.11 8.2.7 8.4.0 v8.1.4 v9.0.0',
+  ],
+  ['crashes-with-blocked-consumers', '7.2.0 7.2.6 v7.2.5', '7.0.15 7.2.7 7.4.0 v7.2.6 v8.0.0'],
+  ['crashes-at-expiry-in-open-slot', '7.0.0 7.0.4', '6.2.5 7.0.5 7.2.0'],
+  ['crashes-with-tracking', '6.0.0 6.0.5', '6.0.6 6.2.0'],
+  ['keeps-former-pause', '6.2.0 6.2.5', '6.2.6 7.0.0'],
+  ['overflows-slot-ranges', 'v9.0.0 v9.0.4', 'v9.0.5 v9.1.0 8.4.0'],
+  ['rewrite-drops-lines', '7.0.0', '6.2.0 7.0.1 7.2.0'],
+  ['doubts-slot-owners', '7.0.0 7.0.15', '6.2.14 7.2.0'],
+])('knows the releases with the bug %s', (bug, affected, safe) => {
+  const versions = `${affected} ${safe}`.split(' ');
+  expect(versions.filter((version) => serverHasBug(infoOf(version), bug)).join(' ')).toBe(affected);
+});
+
+it('does not attribute the bugs of Redis 7.2.4 to the bundled node', () => {
+  expect(serverHasBug(infoOf('7.2.4', 'multiplexing_api:libuv'), 'crashes-with-blocked-consumers')).toBe(
+    false,
+  );
+});
+
+it('expects a crash at expiry only of a cluster node that propagates, and has keys that expire', () => {
+  const crashes = (...fields: string[]): boolean =>
+    crashesAtExpiry(infoOf('7.0.4', 'cluster_enabled:1', 'aof_enabled:1', 'db0:keys=9,expires=1', ...fields));
+  expect([crashes(), crashes('aof_enabled:0', 'repl_backlog_active:1')]).toEqual([true, true]);
+  for (const field of ['cluster_enabled:0', 'aof_enabled:0', 'db0:keys=9,expires=0'])
+    expect(crashes(field), field).toBe(false);
+});
+
+it('locks writes only from Redis 6.2.6 on', () => {
+  const versions = ['6.0.20', '6.2.5', '6.2.6', '7.0.0', 'v7.2.5'];
+  expect(versions.filter((version) => canLockWrites(infoOf(version)))).toEqual(['6.2.6', '7.0.0', 'v7.2.5']);
+});
+
+it('objects to CONFIG REWRITE only if it would damage a file', () => {
+  const infos = [infoOf('7.0.0', 'config_file:/a'), infoOf('7.0.1', 'config_file:/a'), infoOf('7.0.0')];
+  expect(infos.map(canRewrite)).toEqual([false, true, false]);
+  expect(infos.map(whyNoRewrite)).toEqual([expect.stringContaining('Redis 7.0.0'), undefined, undefined]);
+});
