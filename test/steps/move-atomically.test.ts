@@ -69,6 +69,17 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
     expect(peers.started).toEqual(['0-4', '5-5', '6-6', '7-7', '8-8']);
   });
 
+  it.each([
+    ['9.0.4', 2],
+    ['9.0.5', 1],
+  ])('moves five ranges on Valkey %s in %i migrations', async (version, migrations) => {
+    (await start()).version = version;
+    const slots = [0, 10, 20, 30, 40].map((first) => ({ first, last: first + 2 }));
+    expect(await moveSlots({ ...stepOf(0, 0), slots }, running().context)).toBe('done');
+    expect(peers.started).toHaveLength(migrations);
+    expect([...peers.ownedBy('target')]).toEqual([...SlotSet.fromRanges(slots)]);
+  });
+
   it('waits for a migration that an earlier run started', async () => {
     await start();
     peers.begin('10-29');

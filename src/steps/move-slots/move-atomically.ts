@@ -15,6 +15,7 @@ import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
 import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
@@ -37,6 +38,8 @@ const bytesAtOnce = 2 ** 30;
  */
 const leastBytesAtOnce = 2 ** 24;
 const mostMigrationsOfData = 128;
+/** Where many ranges overflow a buffer of the source. The limit depends on the allocator: 8 with jemalloc. */
+const safeRanges = 4;
 /** Gossip informs a target about the owner of the slots within this time. */
 const gossipMs = 5000;
 const gossipPauseMs = 50;
@@ -88,6 +91,9 @@ export async function moveAtomically(
   const { dataBytes, bytesOfKey } = await askSizes(source);
   const bytesOf = (slot: number): number => (keys.get(slot) ?? 0) * bytesOfKey;
   const busyBytes = Math.max(leastBytesAtOnce, dataBytes / mostMigrationsOfData);
+  const maxRanges = serverHasBug(ends.sourceInfo, 'overflows-slot-ranges')
+    ? safeRanges
+    : Number.POSITIVE_INFINITY;
   const guard = sum(keys.values()) > 0 ? context.guards.of(target) : undefined;
   const caller = { ...context, lost: ends.lost };
   await guard?.settle(caller);
@@ -96,7 +102,7 @@ export async function moveAtomically(
     while (await context.pace?.untilContinued(context.signal));
     if (context.signal.aborted) break;
     const leftToOthers = 1 - (throttle?.shareOn([source, target]) ?? 1);
-    const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers));
+    const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers), maxRanges);
     const run = (): Promise<void> =>
       withSpotCheck(ends, new Map(portion.map((slot) => [slot, keys.get(slot) ?? 0])), context, () =>
         whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion)))),
@@ -143,12 +149,15 @@ function firstPortion(
   slots: Iterable<number>,
   bytesOf: (slot: number) => number,
   maxBytes: number,
+  maxRanges: number,
 ): number[] {
   const portion: number[] = [];
   let bytes = 0;
+  let ranges = 0;
   for (const slot of slots) {
     bytes += bytesOf(slot);
-    if (portion.length > 0 && bytes > maxBytes) break;
+    if (portion.at(-1) !== slot - 1) ranges++;
+    if (portion.length > 0 && (bytes > maxBytes || ranges > maxRanges)) break;
     portion.push(slot);
   }
   return portion;

@@ -39,6 +39,7 @@ export class AtomicPeers {
   offeredBy: readonly End[] = ['source', 'target'];
   /** Size of the data set on each node. There are 100 keys; COUNTKEYSINSLOT replies with the number of the slot. */
   datasetBytes = 10_000;
+  version = '9.1.0';
   cancelled = 0;
 
   static async start(): Promise<AtomicPeers> {
@@ -110,7 +111,7 @@ export class AtomicPeers {
   }
 
   #info(): string {
-    const version = 'valkey_version:9.1.0';
+    const version = `valkey_version:${this.version}`;
     return [version, `used_memory_dataset:${this.datasetBytes}`, 'db0:keys=100,expires=0'].join('\r\n');
   }
 
