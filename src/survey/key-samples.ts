@@ -38,7 +38,10 @@ export async function sampleSlots(
   return { database, keys: (await inParts(client, listings)).flatMap(keysIn), count };
 }
 
-/** About `maxKeys` keys in the order of SCAN, which is unrelated to their names and sizes. Throws a TribError. */
+/**
+ * About `maxKeys` keys in the order of SCAN, which is unrelated to their names and sizes. Throws a TribError. RANDOMKEY
+ * is no alternative: many releases loop forever if all keys have expired while writes are paused (redis#13863).
+ */
 export async function sampleDatabase(
   server: NodeClient,
   { database, keys: count }: DatabaseKeys,
@@ -58,6 +61,16 @@ export async function sampleDatabase(
 }
 
 /**
+ * `usesScript`: for a master that `crashesAtExpiry`. A script that declares no key is never redirected, so the server
+ * propagates the deletion of an expired key at its end.
+ */
+export function sizeQuestion(key: Buffer, usesScript: boolean): Command {
+  return usesScript
+    ? ['EVAL_RO', "return redis.pcall('MEMORY', 'USAGE', ARGV[1])", 0, key]
+    : ['MEMORY', 'USAGE', key];
+}
+
+/**
  * Bytes of memory; 0 for a key that does not exist, undefined if the server refuses. `mayImport`: the node may hold
  * the keys in slots that it imports. Throws a TribError.
  */
@@ -65,8 +78,9 @@ export async function askSizes(
   client: NodeClient,
   keys: readonly Buffer[],
   mayImport: boolean,
+  usesScript = false,
 ): Promise<(number | undefined)[]> {
-  const questions = keys.map((key) => ['MEMORY', 'USAGE', key]);
+  const questions = keys.map((key) => sizeQuestion(key, usesScript));
   let replies = await inParts(client, questions);
   if (mayImport && replies.some((reply) => reply instanceof ReplyError && reply.code === 'MOVED')) {
     const asked = await inParts(

@@ -365,17 +365,15 @@ describe('moveSlots', () => {
       fake.sizeOf = () => 200;
       fake.dataBytes = 200_000;
       fake.keyCount = 1000;
-      let [asked, drawn] = [0, 0];
-      fake.onRequest = (_, words) => {
-        if (words[0] === 'MEMORY') asked++;
-        if (words[0] === 'RANDOMKEY') drawn++;
-      };
+      const asked: string[] = [];
+      fake.onRequest = (_, words) => void (words[0] === 'MEMORY' && asked.push(words[2] ?? ''));
       // A slow MIGRATE on a busy machine would trigger the search.
       const clock = { ...systemClock, monotonicMs: () => 0 };
       const { context } = running();
       expect(await moveSlots(stepOf(source, target, range(0, 4)), { ...context, clock })).toBe('done');
-      expect(drawn).toBeGreaterThan(0);
-      expect(asked).toBe(drawn);
+      // A search would ask for the keys of the sample again.
+      expect(asked.length).toBeGreaterThan(0);
+      expect(asked).toEqual([...new Set(asked)]);
     });
   });
 

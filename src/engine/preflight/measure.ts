@@ -14,6 +14,7 @@ import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { infoDatabases, infoKeyCount } from '../../protocol/text/info.ts';
 import { maxPayloadBytes } from '../../protocol/text/request-limit.ts';
+import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { askSizes, type KeySample, sampleDatabase, sampleSlots } from '../../survey/key-samples.ts';
 import { readKeysOf } from '../../transfer/backup/validate.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
@@ -152,10 +153,11 @@ async function weigh(
   const { dataBytes } = memoryOf(source.info);
   const averageBytes = dataBytes / Math.max(1, infoKeyCount(source.info));
   const tableBytes = tableBytesOfKey(source.info, target.info);
+  const isMigrating = Boolean(nodeById(scope.topology, source.id)?.migrating.length);
   const load = { keys: 0, bytes: 0, hidesSizes: false, largeKeys: [] as LargeKey[], sample: [] as Buffer[] };
   for (const { database, keys, count } of samples) {
     const client = scope.connect(source).in(database);
-    const sizes = await askSizes(client, keys, source.id !== '');
+    const sizes = await askSizes(client, keys, source.id !== '', isMigrating && crashesAtExpiry(source.info));
     const known = sizes.filter((size) => size !== undefined);
     // A repeated import finds keys that are there already.
     const present =

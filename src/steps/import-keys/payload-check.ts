@@ -13,9 +13,10 @@ import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, parseInfo } from '../../protocol/text/info.ts';
 import { brandedVersion, isBundledNode, isUnreadableVersion } from '../../protocol/text/server-replies.ts';
+import { sampleDatabase } from '../../survey/key-samples.ts';
 import { possiblePayloads, versionQuestion } from '../../transfer/migrate/payload-version.ts';
 
-/** Number of random keys, of which the smallest is used to keep the transfer short. */
+/** Number of sampled keys, of which the smallest is used to keep the transfer short. */
 const drawnKeys = 20;
 
 /** `source` has database 0 selected. Throws a TribError ("unsafe") for a master that cannot read the payload. */
@@ -26,7 +27,7 @@ export async function refuseNewerSource(
   pool: ClientPool,
 ): Promise<void> {
   const [first] = found;
-  const payload = first === undefined ? undefined : await smallPayload(source.in(first.database));
+  const payload = first === undefined ? undefined : await smallPayload(source, first);
   if (payload === undefined) return;
   const [info] = await source.pipeline([['INFO', 'server']], { repeatable: true });
   const payloads = possiblePayloads(payload, isBundledNode(parseInfo(String(info))));
@@ -56,12 +57,9 @@ async function nameAndAddress(client: NodeClient): Promise<string> {
 }
 
 /** DUMP of a small key; undefined if there is none or the server refuses. */
-async function smallPayload(source: NodeClient): Promise<Buffer | undefined> {
-  const drawn = await source.pipeline(
-    Array.from({ length: drawnKeys }, () => ['RANDOMKEY']),
-    { repeatable: true },
-  );
-  const keys = drawn.filter((key) => Buffer.isBuffer(key));
+async function smallPayload(server: NodeClient, counted: DatabaseKeys): Promise<Buffer | undefined> {
+  const { keys } = await sampleDatabase(server, counted, drawnKeys);
+  const source = server.in(counted.database);
   const sizes = await source.pipeline(
     keys.map((key) => ['MEMORY', 'USAGE', key]),
     { repeatable: true },

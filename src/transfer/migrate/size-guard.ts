@@ -11,9 +11,11 @@ import { type Command, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Pace } from '../../context/throttle/pace.ts';
 import type { BigKeys, MoveOptions } from '../../plan/plan.ts';
-import { infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { type DatabaseKeys, infoDatabases, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { crashesAtExpiry } from '../../protocol/text/server-bugs.ts';
 import { isUnknownCommand } from '../../protocol/text/server-replies.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
+import { sampleDatabase, sizeQuestion } from '../../survey/key-samples.ts';
 
 /** Measured with a hash of 58 MB: 1.8 s. Strings are faster. */
 const bytesPerMs = 32_000;
@@ -61,6 +63,8 @@ export class SizeGuard {
   readonly #neverBytes: number;
   readonly #policy: BigKeys;
   readonly #imports: boolean;
+  readonly #pace: Pace | undefined;
+  readonly #usesScript: boolean;
   #asks: boolean;
 
   private constructor(
@@ -68,10 +72,13 @@ export class SizeGuard {
     { moveOptions, pace }: MoveLimits,
     nodeTimeoutMs: number,
     dataBytes: number,
+    usesScript: boolean,
   ) {
     this.#stream = stream;
     this.#imports = sourceImports;
     this.#limits = pace ?? moveOptions;
+    this.#pace = pace;
+    this.#usesScript = usesScript;
     this.#policy = moveOptions.bigKeys;
     this.#neverBytes = (nodeTimeoutMs / 2) * bytesPerMs;
     this.#asks = moveOptions.bigKeys !== 'alone' || dataBytes > this.#neverBytes;
@@ -84,19 +91,15 @@ export class SizeGuard {
     judge: NodeClient = guarded.source,
   ): Promise<SizeGuard> {
     const { source } = guarded;
-    const questions = [
-      ['INFO', 'memory'],
-      ['INFO', 'keyspace'],
-    ];
-    const [[memory, keyspace], nodeTimeoutMs] = await Promise.all([
-      source.pipeline(questions, { repeatable: true }),
+    const [[text], nodeTimeoutMs] = await Promise.all([
+      source.pipeline([['INFO']], { repeatable: true }),
       askNodeTimeoutMs(judge),
     ]);
-    const used = parseInfo(String(memory));
+    const info = parseInfo(String(text));
     // Redis before 4.0 does not report the data separately.
-    const dataBytes = infoNumber(used, 'used_memory_dataset') ?? infoNumber(used, 'used_memory') ?? 0;
-    const guard = new SizeGuard(guarded, limits, nodeTimeoutMs, dataBytes);
-    await guard.#checkSample(source, dataBytes, infoDatabases(parseInfo(String(keyspace))));
+    const dataBytes = infoNumber(info, 'used_memory_dataset') ?? infoNumber(info, 'used_memory') ?? 0;
+    const guard = new SizeGuard(guarded, limits, nodeTimeoutMs, dataBytes, crashesAtExpiry(info));
+    await guard.#checkSample(source, dataBytes, infoDatabases(info));
     return guard;
   }
 
@@ -108,23 +111,18 @@ export class SizeGuard {
   async #checkSample(
     source: NodeClient,
     dataBytes: number,
-    databases: readonly { readonly database: number; readonly keys: number }[],
+    databases: readonly DatabaseKeys[],
   ): Promise<void> {
     if (this.#asks || dataBytes <= this.#pauseBytes) return;
     let accountedBytes = 0;
-    for (const { database, keys } of databases) {
-      const drawn = await source.in(database).pipeline(
-        Array.from({ length: sampleKeys }, (): Command => ['RANDOMKEY']),
-        { repeatable: true },
-      );
-      const sizes = await this.#sizesOf(
-        drawn.filter((key) => Buffer.isBuffer(key)),
-        database,
-      );
+    for (const counted of databases) {
+      this.#pace?.throttle.noteOwn(source, ['SCAN']);
+      const sample = await sampleDatabase(source, counted, sampleKeys);
+      const sizes = await this.#sizesOf(sample.keys, counted.database);
       const known = sizes.filter((bytes) => bytes > 0);
       if (known.some((bytes) => bytes > this.#pauseBytes)) this.#asks = true;
       const mean = known.reduce((sum, bytes) => sum + bytes - overheadBytes, 0) / Math.max(1, known.length);
-      accountedBytes += mean * keys;
+      accountedBytes += mean * counted.keys;
     }
     const openBytes = dataBytes - accountedBytes;
     if (databases.length > 0 && openBytes > Math.max(ownBytes, this.#pauseBytes, dataBytes * openShare))
@@ -166,9 +164,10 @@ export class SizeGuard {
 
   /** 0 for deleted keys and if the server does not report sizes; MIGRATE handles these. */
   async #sizesOf(keys: readonly Buffer[], database: number): Promise<number[]> {
+    if (this.#usesScript) this.#pace?.throttle.noteOwn(this.#stream, ['EVAL_RO']);
     const asking: Command[] = this.#imports ? [['ASKING']] : [];
     const replies = await this.#stream.in(database).pipeline(
-      keys.flatMap((key): Command[] => [...asking, ['MEMORY', 'USAGE', key]]),
+      keys.flatMap((key): Command[] => [...asking, sizeQuestion(key, this.#usesScript)]),
       { repeatable: true },
     );
     const sizes = this.#imports ? replies.filter((_, index) => index % 2 === 1) : replies;

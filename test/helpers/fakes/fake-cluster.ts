@@ -238,9 +238,9 @@ export class FakeCluster {
         return `:${this.sizeOf(words[2] ?? '')}\r\n`;
       case 'DBSIZE':
         return `:${countOf(node)}\r\n`;
-      case 'RANDOMKEY': {
+      case 'SCAN': {
         const keys = [...node.keys.values()].flatMap((slotKeys) => [...slotKeys.keys()]);
-        return keys.length === 0 ? '$-1\r\n' : bulk(keys[this.random.below(keys.length)] ?? '');
+        return `*2\r\n${bulk('0')}${array(keys)}`;
       }
       case 'COUNTKEYSINSLOT':
         return `:${node.keysIn(Number(words[2])).size}\r\n`;
