@@ -4,8 +4,11 @@
  */
 import { ReplyError, refusal } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
+import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
 import type { SetNodeTimeout } from '../plan/steps/set-node-timeout.ts';
+import { formatAddress } from '../protocol/text/addresses.ts';
+import { whyNoRewrite } from '../protocol/text/server-bugs.ts';
 import { hasNoConfigFile } from '../protocol/text/server-replies.ts';
 
 /** The reply of a node that has the timeout but no configuration file to save it. */
@@ -19,7 +22,13 @@ export async function setNodeTimeout(
   const rewrite = ['CONFIG', 'REWRITE'];
   try {
     const client = pool.at(node);
+    const harm = whyNoRewrite(await client.info('server'));
     await client.callOrFail(set, { repeatable: true });
+    if (harm !== undefined) {
+      emit({ type: 'replied', node: node.address, ok: true, reply: 'OK until the next restart' });
+      emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
+      return 'done';
+    }
     const [kept] = await client.pipeline([rewrite], { repeatable: true });
     if (kept instanceof ReplyError && !hasNoConfigFile(kept.message)) {
       throw refusal(node.address, rewrite, kept);

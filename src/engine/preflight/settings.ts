@@ -5,12 +5,14 @@ import { type Setup, settingOf } from '../../cluster/setup.ts';
 import { homeAddressOf, namesOf, nodeById, replicasOf, type Topology } from '../../cluster/topology.ts';
 import { isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import { byteCount } from '../../core/byte-count.ts';
+import { groupBy } from '../../core/collections.ts';
 import { counted } from '../../core/counted.ts';
 import { nameOfRef } from '../../plan/plan.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { isLoopback } from '../../protocol/text/addresses.ts';
 import { canonicalValue, numberIn } from '../../protocol/text/directives.ts';
 import { infoNumber } from '../../protocol/text/info.ts';
+import { canRewrite, whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import type { Objection, Rule } from './facts.ts';
 
 /** `effect` follows the name of the node. */
@@ -171,24 +173,20 @@ export const savedRule: Rule = {
   judge({ setups }) {
     if (setups === undefined) return undefined;
     const { step, targets } = setups;
-    const hasFile = ({ info }: Setup): boolean => Boolean(info.get('config_file'));
     const unsaved = targets.filter((setup) =>
       step.kind === 'set-config'
-        ? !(step.rewrite && hasFile(setup))
+        ? !(step.rewrite && canRewrite(setup.info))
         : step.targets.some(({ node, save }) => node.id === setup.node.id && save === 'none'),
     );
     const isLogin = step.kind === 'set-config' && /^(?:requirepass|masterauth|masteruser)$/.test(step.name);
     const effect = isLogin ? ', which can stop replication' : '';
-    const warn = (some: readonly Setup[], why: string): Objection[] => {
-      const message = `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`;
-      return some.length === 0 ? [] : [{ outcome: 'warning', message }];
-    };
-    return [
-      ...warn(unsaved.filter(hasFile), '. To save it, add --rewrite'),
-      ...warn(
-        unsaved.filter((setup) => !hasFile(setup)),
-        ': there is no configuration file',
-      ),
-    ];
+    const whyUnsaved = ({ info }: Setup): string =>
+      canRewrite(info)
+        ? '. To save it, add --rewrite'
+        : `: ${whyNoRewrite(info) ?? 'there is no configuration file'}`;
+    return [...groupBy(unsaved, whyUnsaved)].map(([why, some]) => ({
+      outcome: 'warning',
+      message: `${namesOf(some.map(({ node }) => node))} will forget the change at a restart${effect}${why}.`,
+    }));
   },
 };

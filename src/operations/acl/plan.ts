@@ -3,6 +3,7 @@ import { type Setup, settingOf, userDifference } from '../../cluster/setup.ts';
 import type { Topology } from '../../cluster/topology.ts';
 import { type PlainPlan, plainPlan } from '../../plan/plan.ts';
 import { commandsFor, type UserChanges } from '../../plan/steps/copy-users.ts';
+import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { replicasFirst } from '../config/plan.ts';
 
 export interface UsersRequest {
@@ -24,9 +25,7 @@ export function planAclSync(
       (name) => userDifference(name, source, setup).length > 0,
     );
     const [withAclFile, without] =
-      rewrite && setup.info.get('config_file')
-        ? (['both', 'config'] as const)
-        : (['aclfile', 'none'] as const);
+      rewrite && canRewrite(setup.info) ? (['both', 'config'] as const) : (['aclfile', 'none'] as const);
     return {
       node: setup.node,
       add: differing.filter((name) => !setup.users.has(name)),

@@ -6,6 +6,7 @@ import type { Context } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
+import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { hasNoConfigFile } from '../../protocol/text/server-replies.ts';
 import { restoreDirective, setDirective } from '../temporary-settings.ts';
 
@@ -43,12 +44,19 @@ export class ServerSettings {
 
 /** Warns if the server has a file and does not write it. `outdated`: what the file may then contain. */
 export async function rewriteConfig(server: Peer, outdated: string, { pool, emit }: Context): Promise<void> {
+  const warn = (reason: string): void =>
+    emit(
+      warning(
+        `The configuration file of ${formatAddress(server.address)} may still have ${outdated}, because ${reason}`,
+      ),
+    );
   try {
-    await pool.at(server).call(['CONFIG', 'REWRITE'], { repeatable: true });
+    const client = pool.at(server);
+    const harm = whyNoRewrite(await client.info('server'));
+    if (harm === undefined) await client.call(['CONFIG', 'REWRITE'], { repeatable: true });
+    else warn(`${harm}.`);
   } catch (error) {
     if (!(error instanceof TribError || error instanceof ReplyError)) throw error;
-    if (hasNoConfigFile(error.message)) return;
-    const message = `The configuration file of ${formatAddress(server.address)} may still have ${outdated}, because CONFIG REWRITE failed: ${error.message}`;
-    emit(warning(message));
+    if (!hasNoConfigFile(error.message)) warn(`CONFIG REWRITE failed: ${error.message}`);
   }
 }

@@ -10,6 +10,7 @@ import { nameOfRef } from '../../plan/plan.ts';
 import { type SetConfig, shownValue } from '../../plan/steps/set-config.ts';
 import { rulesAbout } from '../../protocol/text/acl-rules.ts';
 import { canonicalValue, isSecretSetting, numberIn } from '../../protocol/text/directives.ts';
+import { canRewrite } from '../../protocol/text/server-bugs.ts';
 import { askSetup, partsForSetting, passwordRule } from '../../survey/setups.ts';
 import { type Change, changeAllOrNone, saveAll, undoAll } from './all-or-none.ts';
 
@@ -116,7 +117,7 @@ function passwordChanges(setup: Setup, password: string): Change[] {
 function savesOf(setup: Setup, name: string): Pick<Change, 'node' | 'command'>[] {
   const { node, info } = setup;
   return [
-    ...(info.get('config_file') ? [{ node, command: ['CONFIG', 'REWRITE'] }] : []),
+    ...(canRewrite(info) ? [{ node, command: ['CONFIG', 'REWRITE'] }] : []),
     ...(name === 'requirepass' && settingOf(setup, 'aclfile') ? [{ node, command: ['ACL', 'SAVE'] }] : []),
   ];
 }

@@ -7,6 +7,7 @@ import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../../protocol/text/info.ts';
+import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
@@ -101,6 +102,8 @@ export class Release {
     const saving = [...this.#released].map(async ([client, { file, changes }]) => {
       if (file === undefined) return [];
       try {
+        const harm = whyNoRewrite(await client.info('server'));
+        if (harm !== undefined) throw new TribError('unsafe', `${harm}.`);
         const [reply] = await client.pipeline([rewrite]);
         if (reply instanceof ReplyError) throw refusal(client.address, rewrite, reply);
         return [];
