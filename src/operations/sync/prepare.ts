@@ -8,6 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { type Selection, savedSelection } from '../../core/selection.ts';
 import { defaultCutoverTimeoutMs, type SyncKeys } from '../../plan/steps/sync-keys.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { canLockWrites } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { isSourceLocked } from '../../steps/sync-keys/admit.ts';
 import { planCutover } from '../../steps/sync-keys/cutover-checks.ts';
@@ -110,10 +111,14 @@ async function hasStream(until: SyncKeys['until'], { source }: Ends): Promise<bo
         `trib cannot follow the changes of ${name}, which denies PSYNC or REPLCONF: ${reason}`,
         { hint },
       );
-    if (until === 'cutover' && (major < 6 || (major === 6 && minor < 2)))
-      throw new TribError('unsafe', `${name} cannot pause its writes for a cutover: that needs Redis 6.2.`, {
-        hint,
-      });
+    if (until === 'cutover' && !canLockWrites(info))
+      throw new TribError(
+        'unsafe',
+        `${name} cannot pause its writes for a cutover: that needs Redis 6.2.6.`,
+        {
+          hint,
+        },
+      );
   }
   return true;
 }
