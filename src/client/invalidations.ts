@@ -4,6 +4,9 @@
  */
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
+import { parseInfo } from '../protocol/text/info.ts';
+import { serverHasBug } from '../protocol/text/server-bugs.ts';
+import { brandedVersion } from '../protocol/text/server-replies.ts';
 import { ReplyError } from './command.ts';
 import type { NodeClient } from './node-client.ts';
 import { Subscription } from './subscription.ts';
@@ -34,14 +37,18 @@ export class Invalidations {
     this.#subscription = subscription;
   }
 
-  /** Uses up `listener`. Returns the server's reason if it refuses. Throws a TribError. */
+  /** Uses up `listener`. Returns the reason if the server refuses, or must not be asked. Throws a TribError. */
   static async open(
     writer: NodeClient,
     listener: NodeClient,
     { clock, timeoutMs, prefixes, onChange, onGap }: InvalidationOptions,
   ): Promise<Invalidations | ReplyError> {
-    const [listenerId] = await (await listener.connect(timeoutMs)).send([clientId], timeoutMs);
+    const connection = await listener.connect(timeoutMs);
+    const [listenerId, server] = await connection.send([clientId, ['INFO', 'server']], timeoutMs);
     if (listenerId instanceof ReplyError) return listenerId;
+    const info = parseInfo(String(server));
+    if (serverHasBug(info, 'crashes-with-tracking'))
+      return new ReplyError(`it runs ${brandedVersion(info)}, which CLIENT TRACKING would crash`);
     const subscription = await Subscription.open(listener, {
       ...{ clock, timeoutMs, channel, onLost: onGap },
       onMessage: (message) =>

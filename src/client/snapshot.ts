@@ -105,18 +105,23 @@ async function* untilMark(reader: SocketReader, mark: string): AsyncGenerator<Bu
   try {
     for (;;) {
       const piece = await reader.next();
-      if (piece.length < MARK_BYTES) held = Buffer.concat([held, piece]);
+      if (lengthBeforeNewlines(piece) < MARK_BYTES) held = Buffer.concat([held, piece]);
       else {
         if (held.length > 0) yield held;
         held = piece;
       }
-      const end = held.length - MARK_BYTES;
+      const end = lengthBeforeNewlines(held) - MARK_BYTES;
       if (end < 0) continue;
       if (end > 0) yield held.subarray(0, end);
       held = Buffer.from(held.subarray(end));
-      if (held.latin1Slice() === mark) return;
+      if (held.latin1Slice(0, MARK_BYTES) === mark) return;
     }
   } finally {
     reader.close();
   }
+}
+
+/** Before Redis 7.0.6, newlines that keep the link alive can follow the mark (redis#11296). */
+function lengthBeforeNewlines(bytes: Buffer): number {
+  return bytes.findLastIndex((byte) => byte !== 0x0a) + 1;
 }

@@ -18,7 +18,8 @@ export interface DeniedCommand {
 }
 
 const replyTimeoutMs = 2000;
-const invalid = 'trib-probe';
+/** As long as a node ID: many releases read 40 bytes of the argument of CLUSTER FORGET (redis#14417). */
+const invalid = 'trib-probe'.padEnd(40, '-');
 /** Number of arguments that passes the check of the arity, which comes first; default 1. */
 const argumentCounts: Readonly<Record<string, number>> = {
   'cluster|setslot': 2,

@@ -74,6 +74,11 @@ describe('readSnapshot', () => {
     expect(await received([`$EOF:${mark}\r\n${body}${mark}`])).toBe(body);
   });
 
+  it.each([0, 1, 39])('ignores newlines after an end mark that is split at byte %i', async (at) => {
+    const pieces = [`$EOF:${mark}\r\nabc\n\n${mark.slice(0, at)}`, mark.slice(at) + '\n'.repeat(50)];
+    expect(await received(pieces)).toBe('abc\n\n');
+  });
+
   it('ignores data after the snapshot', async () => {
     expect(await received(['$3\r\nabc*1\r\n$4\r\nPING\r\n'])).toBe('abc');
   });
