@@ -26,6 +26,7 @@ import { Inspector } from './preflight/inspector.ts';
 import { askWeakenings } from './preflight/resilience.ts';
 import { mayEvict } from './preflight/room.ts';
 import { preflight } from './preflight/rules.ts';
+import { mayCrashAtExpiry } from './preflight/server-bugs.ts';
 import { requireRestartMeans, restartsOf } from './restarts.ts';
 import { surveyAgain } from './survey-again.ts';
 import { Tally } from './tally.ts';
@@ -71,6 +72,7 @@ export async function* runPlan(
     ...plan.options,
     random: context.random,
     mayEvict: (id) => mayEvict(plan, id),
+    skipsSample: facts.flows.some(mayCrashAtExpiry),
     // A sync has no end, and deletes keys that it has written.
     keysFor: (id) =>
       plan.operation === 'sync'

@@ -7,7 +7,9 @@
 import { expect, it } from 'vitest';
 import { fix, type MoveOptions, type OperationOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
+import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { byDefault, isRedis6, type TestEngine } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 import {
   type CommandName,
   infoOf,
@@ -189,6 +191,21 @@ const hazards: readonly Hazard[] = [
       ),
     result: 'done',
     afterwards: async ({ target }) => expect(await target.call('FCALL', 'price', 0)).toBe(7),
+  },
+  {
+    // The releases that this crashes are refused: see server-bugs.test.ts. The bundled node reports one of them.
+    name: 'a blocked consumer of a stream',
+    commands: moves.filter((command) => command !== 'fix'),
+    appliesTo: withMigrate,
+    async cause(scene) {
+      const stream = scene.keyOf(0, 'stream');
+      await scene.source.call('XGROUP', 'CREATE', stream, 'group', '$', 'MKSTREAM');
+      const consumer = await RawConnection.open(scene.source.port);
+      const read = ['XREADGROUP', 'GROUP', 'group', 'name', 'BLOCK', '0', 'STREAMS', stream, '>'];
+      void Promise.allSettled([consumer.pipeline([read])]).then(() => consumer.close());
+      await until(async () => (await infoOf(scene.source, 'blocked_clients')) === 1, 'the consumer to block');
+    },
+    result: 'done',
   },
   {
     name: 'a missing ACL user',

@@ -44,7 +44,7 @@ export class SpotCheck {
   /** The keys that the target had at the first check, and those that it lacked. */
   readonly present: SeenKey[] = [];
   readonly missing: SeenKey[] = [];
-  /** The user may not look for keys on the source or the target. */
+  /** trib may not look for keys on the source or the target: the user lacks the rights, or it is not safe. */
   isDenied = false;
 
   /** `expectedKeys`: about how many keys the target will receive. Infinite: pick none. */

@@ -39,6 +39,8 @@ export interface GuardOptions extends SafetyOptions {
   readonly mayEvict: (nodeId: string) => boolean;
   /** About how many keys the plan gives to a node. */
   readonly keysFor: (nodeId: string) => number;
+  /** Set if looking for single keys would put a source at risk. */
+  readonly skipsSample?: boolean;
   readonly random: Random;
 }
 
@@ -93,6 +95,7 @@ export class TargetGuard {
     this.#options = options;
     this.#offsets = new ReplicaOffsets(pool);
     this.spotCheck = new SpotCheck(() => pool.at(this), options.keysFor(id), pool.clock, options.random);
+    this.spotCheck.isDenied = options.skipsSample === true;
   }
 
   get maxBatchKeys(): number {

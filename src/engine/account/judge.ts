@@ -59,7 +59,7 @@ export function judgeKeys(observed: Observations): Verdict {
       );
   }
   if (samples.some(({ isDenied }) => isDenied) && (found !== sent || removals.counted > 0))
-    return doubt('the counts do not decide it, and the user may not look for single keys (PTTL and ASKING)');
+    return doubt('the counts do not decide it, and trib may not look for single keys (PTTL and ASKING)');
 
   const later = addShares(...samples.map((sample) => sample.later));
   if (later.asked === 0 && (found === null || unexplained > 0))

@@ -6,13 +6,20 @@ import { writeSettings } from '../../cluster/refused-writes.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { infoLoadedModules, infoModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
+import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { librariesIn } from '../../steps/copy-functions.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
+import { hasConsumers } from './ask-consumers.ts';
 import type { Server } from './facts.ts';
+import type { PlannedRoute } from './routes.ts';
 
 /** Throws a TribError if the server does not answer. */
-export async function askServer(client: NodeClient, id: string): Promise<Server> {
+export async function askServer(
+  client: NodeClient,
+  id: string,
+  routes: readonly PlannedRoute[],
+): Promise<Server> {
   const questions = [['INFO'], ['INFO', 'commandstats'], ['ACL', 'LIST'], ['FUNCTION', 'LIST', 'WITHCODE']];
   const [[text, stats, users, functions], settings, secrets] = await Promise.all([
     client.pipeline(questions, { repeatable: true }),
@@ -24,6 +31,9 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
   const info = parseInfo(`${text}\n${stats}`);
   const { major } = versionOf(info);
   const { host, port } = client.address;
+  const isAtRisk =
+    serverHasBug(info, 'crashes-with-blocked-consumers') &&
+    routes.some(({ way, source }) => way === 'migrate' && source?.id === id);
   return {
     id,
     address: { host, port },
@@ -36,6 +46,7 @@ export async function askServer(client: NodeClient, id: string): Promise<Server>
     lacksMasterauth: secrets?.get('masterauth') === '',
     users: Array.isArray(users) ? parseUsers(users.map(String)) : major < 6 ? new Map() : undefined,
     libraries: librariesOf(functions, major),
+    hasFatalConsumers: isAtRisk && (await hasConsumers(client, info)),
   };
 }
 

@@ -87,6 +87,8 @@ export interface Server {
   readonly users: Users | undefined;
   /** The code of each function library by name. */
   readonly libraries: ReadonlyMap<string, string> | 'unsupported' | 'unknown';
+  /** True if it moves slots, has consumers of streams, and runs a release that MIGRATE then crashes. */
+  readonly hasFatalConsumers?: boolean;
 }
 
 /** Keys that one step gives to one node. */

@@ -153,7 +153,7 @@ function askRoutes(
 ): Promise<Route[]> {
   const servers = new Map<string, Promise<Server>>();
   const ask = (end: End): Promise<Server> =>
-    getOrAdd(servers, nameOf(end), () => askServer(connect(end), end.id));
+    getOrAdd(servers, nameOf(end), () => askServer(connect(end), end.id, planned));
   return Promise.all(
     planned
       .filter(({ target }) => answers(target))

@@ -17,6 +17,7 @@ import { largeKeysRule } from './request-size.ts';
 import { resilienceRule } from './resilience.ts';
 import { rightsRule } from './rights.ts';
 import { estimateMemory, roomRule } from './room.ts';
+import { serverBugsRule } from './server-bugs.ts';
 import { masterauthRule, replicasRule, writesRule } from './serving.ts';
 import { savedRule, settingRule } from './settings.ts';
 
@@ -29,6 +30,7 @@ const rules: readonly Rule[] = [
   compactionsRule,
   roomRule,
   writesRule,
+  serverBugsRule,
   largeKeysRule,
   functionsRule,
   indexesRule,
