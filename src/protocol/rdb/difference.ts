@@ -35,7 +35,7 @@ export function differenceOf(a: RawObject, b: RawObject, nowMs: number): ValueDi
     const difference = differenceOfValues(first, second, nowMs);
     if (difference !== undefined || a.type === UNCOUNTED_STREAM || b.type === UNCOUNTED_STREAM)
       return difference;
-    return lagsOf(first) === lagsOf(second) ? undefined : 'groups';
+    return keepsLags(first, second) ? undefined : 'groups';
   } catch (error) {
     if (error instanceof BytesError) return 'value';
     throw error;
@@ -54,9 +54,14 @@ function differenceOfValues(a: RdbValue, b: RdbValue, nowMs: number): ValueDiffe
   return isSameValue({ ...first, groups: [] }, { ...second, groups: [] }, nowMs) ? 'groups' : 'value';
 }
 
-function lagsOf(value: RdbValue): string {
-  if (typeof value === 'string' || value.type !== 'stream') return '';
-  return JSON.stringify(value.groups.map((group) => `${lagOf(value, group)} ${group.name}`).sort());
+/** A lag that the original does not know cannot differ: replicas of Redis 7.0 and 7.2, and so their backups, lack it. */
+function keepsLags(original: RdbValue, copy: RdbValue): boolean {
+  const lagsOf = (value: RdbValue) =>
+    typeof value === 'string' || value.type !== 'stream'
+      ? []
+      : value.groups.map((group) => [group.name, lagOf(value, group)] as const);
+  const copied = new Map(lagsOf(copy));
+  return lagsOf(original).every(([name, lag]) => lag === undefined || lag === copied.get(name));
 }
 
 /** Older formats lack these counters, and reads change the times without being replicated. */

@@ -8,6 +8,7 @@ import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/co
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
+import { advice } from '../../core/advice.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -144,14 +145,16 @@ export class Migrator {
       timeoutMs: () => this.#timeoutMs,
       isTemporary,
       onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
-      giveUp: ({ message }, waitedMs) => {
+      giveUp: (error, waitedMs) => {
         const { target } = unsent.last;
         return cannotSend(
           source.address,
           this.#router.announced(target) ?? target.address,
           waitedMs,
-          message,
-          whenUnsent,
+          error.message,
+          error instanceof SlotOpen
+            ? `Slot ${error.slot} is open, and its keys stay on the source. Import again when its move has ended, or finish the move with ${advice`trib fix`}.`
+            : whenUnsent,
         );
       },
     });

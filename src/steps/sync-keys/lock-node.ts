@@ -7,6 +7,7 @@ import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../../protocol/text/info.ts';
+import { hasTrait } from '../../protocol/text/releases.ts';
 import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 
@@ -93,7 +94,8 @@ export class Release {
       });
     await configure(client, changes);
     // A cutover that was killed has left its pause too.
-    if (this.#isPaused || isLocked(settings) || letsScriptsWrite(info))
+    const mayBePaused = this.#isPaused || isLocked(settings) || letsScriptsWrite(info);
+    if (mayBePaused && hasTrait(versionOf(info), 'pauses-writes'))
       await client.callOrFail(unpause, lockOptions);
   }
 
