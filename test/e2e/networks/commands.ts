@@ -2,12 +2,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import manifest from '../../../oclif.manifest.json' with { type: 'json' };
 import { nodeById } from '../../../src/cluster/topology.ts';
 import { type DatasetKey, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost } from '../../helpers/data/intact.ts';
 import { type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, textsOf } from '../../helpers/servers/clusters.ts';
 import type { Standalone } from '../../helpers/servers/standalone.ts';
+
+/** The names of all commands that connect to existing nodes. `profile` only saves the flags for that. */
+export const connecting = Object.entries(manifest.commands)
+  .filter(([name, { flags }]) => 'proxy' in flags && name !== 'profile')
+  .map(([name]) => name)
+  .sort();
 
 /** Three masters, their replicas, and three empty nodes. */
 export const [members, spares] = [6, 3];
@@ -30,7 +37,8 @@ export interface Use {
   readonly afterSuccess: (ran: Ran) => Promise<unknown> | unknown;
 }
 
-const directly = async (...words: string[]): Promise<string> => {
+/** Runs trib without a network in between, and expects success. */
+export const directly = async (...words: string[]): Promise<string> => {
   const ran = await trib(words);
   expect([ran.code, ran.stderr]).toEqual([0, '']);
   return ran.stdout;
@@ -67,7 +75,7 @@ async function layoutFile(scene: Scene): Promise<string> {
 }
 
 const slotCounts = async ({ live }: Scene): Promise<number[]> => (await slotCountsOf(live)).slice(0, 3);
-const roleOf = async ({ live }: Scene, index: number): Promise<string | undefined> =>
+export const roleOf = async ({ live }: Scene, index: number): Promise<string | undefined> =>
   nodeById(await live.topology(), live.idOf(index))?.role;
 const move = (scene: Scene): string[] => [
   '--from',
@@ -78,7 +86,7 @@ const move = (scene: Scene): string[] => [
   '300',
 ];
 
-export const commands: Readonly<Record<string, (scene: Scene) => Use | Promise<Use>>> = {
+export const commands = {
   check: listing('check', members),
   info: listing('info', 3),
   nodes: listing('nodes', members),
@@ -254,7 +262,7 @@ export const commands: Readonly<Record<string, (scene: Scene) => Use | Promise<U
       afterSuccess: ({ stdout }) => expect(stdout).toContain('300 keys'),
     };
   },
-};
+} satisfies Record<string, (scene: Scene) => Use | Promise<Use>>;
 
 /** These replace the keys of the cluster. */
 export const withOtherKeys = ['restore', 'import', 'sync', 'verify'];

@@ -17,7 +17,7 @@ const numbers = (count: number, text: (n: number) => string = String): string[] 
 const fields = (count: number): string[] => numbers(count).flatMap((n) => [`field${n}`, `value${n}`]);
 
 /** Returns `count` keys that cycle through all types. Every seventh expires at `expireAtMs`. */
-function* allTypeKeys(count: number, expireAtMs: number, seed: number): Generator<MadeKey> {
+function* allTypeKeys(count: number, expireAtMs: number, seed: number, prefix = ''): Generator<MadeKey> {
   const random = seededRandom(seed);
   const bytes = (length: number): Buffer => Buffer.from(Array.from({ length }, () => random.below(256)));
   const makers: readonly ((key: string) => Words[])[] = [
@@ -55,15 +55,15 @@ function* allTypeKeys(count: number, expireAtMs: number, seed: number): Generato
   ];
   for (let index = 0; index < count; index++) {
     const make = makers[index % makers.length] as (key: string) => Words[];
-    const key = index % 11 === 5 ? `${index}\u0000\r\n bytes` : `all:${index}`;
+    const key = prefix + (index % 11 === 5 ? `${index}\u0000\r\n bytes` : `all:${index}`);
     const expiry: Words[] = index % 7 === 3 ? [['PEXPIREAT', key, expireAtMs]] : [];
     yield { key, commands: [...make(key), ...expiry] };
   }
 }
 
-/** Returns the commands that create the keys. */
-export function allTypeCommands(count: number, expireAtMs: number, seed: number): Words[] {
-  return [...allTypeKeys(count, expireAtMs, seed)].flatMap(({ commands }) => commands);
+/** Returns the commands that create the keys. Their names begin with `prefix`. */
+export function allTypeCommands(count: number, expireAtMs: number, seed: number, prefix = ''): Words[] {
+  return [...allTypeKeys(count, expireAtMs, seed, prefix)].flatMap(({ commands }) => commands);
 }
 
 /** Throws if a command fails. */

@@ -10,7 +10,7 @@ import type { RdbValue } from '../../../src/protocol/rdb/values.ts';
 import { isUnknownCommand } from '../../../src/protocol/text/server-replies.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 
-interface Copy {
+export interface Copy {
   readonly object: RawObject;
   /** Unix ms; -1 without an expiry. */
   readonly expireAtMs: number;
@@ -18,11 +18,12 @@ interface Copy {
 
 /**
  * Reads all keys (latin1) from masters, or from a single replica. Keys of databases other than 0 are prefixed with
- * the number of their database.
+ * the number of their database. `asking`: also the keys of slots that a master is importing.
  */
 export async function copiesOn(
   ports: readonly number[],
   databases: readonly number[] = [0],
+  { asking = false } = {},
 ): Promise<Map<string, Copy>> {
   const copies = new Map<string, Copy>();
   for (const port of ports) {
@@ -31,7 +32,7 @@ export async function copiesOn(
     await connection.call('READONLY');
     for (const database of databases) {
       if (database !== 0) await connection.text('SELECT', database);
-      await addCopies(connection, database === 0 ? '' : `${database}/`, copies);
+      await addCopies(connection, database === 0 ? '' : `${database}/`, copies, asking);
     }
     connection.close();
   }
@@ -42,6 +43,7 @@ async function addCopies(
   connection: RawConnection,
   prefix: string,
   copies: Map<string, Copy>,
+  asking: boolean,
 ): Promise<void> {
   // Redis 6.0 has no PEXPIRETIME. Any other error, such as MOVED, means that the server supports it.
   const asked = await connection.call('PEXPIRETIME', 'any');
@@ -51,12 +53,15 @@ async function addCopies(
     const [next, keys] = (await connection.call('SCAN', cursor, 'COUNT', 500)) as [Buffer, Buffer[]];
     cursor = String(next);
     const nowMs = Date.now();
-    const replies = await connection.pipeline(
-      keys.flatMap((key) => [
-        ['DUMP', key],
-        [hasExpireTime ? 'PEXPIRETIME' : 'PTTL', key],
-      ]),
-    );
+    const reads = keys.flatMap((key) => [
+      ['DUMP', key],
+      [hasExpireTime ? 'PEXPIRETIME' : 'PTTL', key],
+    ]);
+    const replies = asking
+      ? (await connection.pipeline(reads.flatMap((read) => [['ASKING'], read]))).filter(
+          (_, at) => at % 2 === 1,
+        )
+      : await connection.pipeline(reads);
     for (const [index, key] of keys.entries()) {
       const payload = replies[2 * index];
       const object = Buffer.isBuffer(payload) ? objectOfPayload(payload) : undefined;
