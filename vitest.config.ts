@@ -1,6 +1,6 @@
 import { defineConfig, type Plugin } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
-import { knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
+import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
 
 /** Applies TRIB_ENGINES to one project; the option --tagsFilter would apply to all. */
 const selectEngines: Plugin = {
@@ -43,7 +43,7 @@ export default defineConfig({
         },
       },
     ],
-    tags: knownServers.map((name) => ({ name })),
+    tags: [...knownServers, ...earlyServers].map((name) => ({ name })),
     // TRIB_ENGINES can leave a file without tests.
     passWithNoTests: selectedEngines !== undefined,
     setupFiles: ['test/helpers/programs/private-state.ts', 'test/helpers/programs/no-extra-authorities.ts'],

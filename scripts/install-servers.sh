@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# install-servers.sh [DIR]: installs what `npm run test:servers` needs, and keeps what is already there.
+# install-servers.sh [--early] [DIR]: installs what `npm run test:servers` needs, and keeps what is already there.
 #
 # These servers are unpacked into folders under DIR (default: TRIB_SERVERS, or .servers in this project):
 #
@@ -11,8 +11,15 @@
 #
 # Redis 7.0, tmux, zsh, fish, openssl, ps, cc and redis-py are packages of the system, Debian 12, which only root can install.
 # On other systems, install these yourself, and put the other servers at DIR/NAME/bin.
+#
+# With --early, it installs only the early patch levels of scripts/early-servers.json, from conda-forge.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+early=false
+if [ "${1:-}" = --early ]; then
+  early=true
+  shift
+fi
 dir=${1:-${TRIB_SERVERS:-.servers}}
 mkdir -p "$dir"
 dir=$(cd "$dir" && pwd -P)
@@ -40,16 +47,16 @@ install_system_packages() {
     fail "The tests compare replies with Redis 7.0, and $(command -v redis-server) is another release. Put 7.0 first on the PATH."
 }
 
-# install_from_conda RELEASE
+# install_from_conda BRAND-RELEASE
 install_from_conda() {
-  local home=$dir/redis-$1
-  [ -x "$home/bin/redis-server" ] && return
+  local home=$dir/$1 brand=${1%-*} release=${1#*-}
+  [ -x "$home/bin/$brand-server" ] && return
   command -v micromamba >/dev/null ||
-    fail "Redis $1 comes from conda-forge, and micromamba is not installed." \
-      "Install it (https://mamba.readthedocs.io), or put redis-server $1 and its redis-cli into $home/bin."
+    fail "$1 comes from conda-forge, and micromamba is not installed." \
+      "Install it (https://mamba.readthedocs.io), or put $brand-server $release and its $brand-cli into $home/bin."
   rm -rf "$home"
-  micromamba create --quiet --yes --prefix "$home" --channel conda-forge "redis-server=$1"
-  "$home/bin/redis-server" --version
+  micromamba create --quiet --yes --prefix "$home" --channel conda-forge "$brand-server=$release"
+  "$home/bin/$brand-server" --version
 }
 
 # The first entry of Debian's package sources, in deb822 form, has the mirror of this machine.
@@ -94,9 +101,15 @@ install_from_debian() {
   "$home/bin/$brand-server" --version
 }
 
+if "$early"; then
+  names=$(node -p 'Object.keys(require("./scripts/early-servers.json")).join(" ")')
+  for name in $names; do install_from_conda "$name"; done
+  exit
+fi
+
 install_system_packages
 install_from_debian redis-6 bullseye redis "${older[@]}"
 install_from_debian redis-8 forky redis "${newer[@]}"
 install_from_debian valkey-8 trixie valkey "${newer[@]}"
 install_from_debian valkey-9 forky valkey "${newer[@]}"
-for release in 6.2 7.2 7.4 8.6 8.8; do install_from_conda "$release"; done
+for release in 6.2 7.2 7.4 8.6 8.8; do install_from_conda "redis-$release"; done

@@ -45,6 +45,11 @@ const releases: Readonly<Record<RealServer, ReleaseName>> = {
   'redis-8.8': 'redis-8.0',
   'valkey-8': 'valkey-8.1',
   'valkey-9': 'valkey-9.1',
+  'redis-7.0.0': 'redis-7.0',
+  'redis-7.2.4': 'redis-7.2',
+  'redis-7.4.0': 'redis-7.4',
+  'redis-8.6.0': 'redis-8.0',
+  'valkey-9.0.3': 'valkey-9.0',
 };
 
 export interface PairOptions {

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { describe } from 'vitest';
 import { inTier, isInTier, needs } from '../../tiers/needs.ts';
 import {
+  earlyServers,
   knownServers,
   type RealServer,
   selectedEngines,
@@ -13,7 +14,7 @@ import {
   titleOf,
 } from '../../tiers/servers.ts';
 
-export { inTier, isInTier, knownServers, needs, type RealServer, type TestEngine, titleOf };
+export { earlyServers, inTier, isInTier, knownServers, needs, type RealServer, type TestEngine, titleOf };
 
 const folder = process.env['TRIB_SERVERS'] ?? resolve(import.meta.dirname, '../../../.servers');
 const defaultServers: readonly RealServer[] = ['redis-server', 'redis-8.8', 'valkey-9'];
