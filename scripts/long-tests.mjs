@@ -4,7 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { runBundled } from './run-bundled.mjs';
 
-/** A search is test/stress/NAME.ts, with these `args`, or a run of `vitest` in which `env` widens the sample. */
+/**
+ * A search is test/stress/NAME.ts, with these `args`, or a run of `vitest` in which `env` widens the sample.
+ * `install`: the arguments with which scripts/install-servers.sh installs its servers.
+ */
 const searches = {
   clusters: {
     does: 'starts and stops 1000 clusters of trib/testing in one process, which must keep nothing of them',
@@ -66,6 +69,12 @@ const searches = {
     does: 'causes one to three faults, follows the advice of trib check, and counts the keys',
     args: '[RUNS [SEED [SERVER]]]',
   },
+  patches: {
+    does: 'installs early patch levels of Redis and Valkey, and runs every command on a cluster of each',
+    install: ['--early'],
+    env: { TRIB_PATCHES: 'early' },
+    vitest: ['--project', 'servers', 'test/e2e/releases/'],
+  },
   rdb: {
     does: 'damages each byte of payloads of every type',
     env: { TRIB_RDB_DAMAGE: 'all' },
@@ -116,9 +125,9 @@ function list() {
   return `Usage: npm run test:long -- NAME [ARGUMENT...]\n\n${lines.join('\n')}\n`;
 }
 
-/** Runs a script of this project, and ends this process if it fails. */
-function runNode(script, args = [], env = {}) {
-  const { status } = spawnSync(process.execPath, [script, ...args], {
+/** Runs a program in the folder of this project, and ends this process if it fails. */
+function run(program, args, env = {}) {
+  const { status } = spawnSync(program, args, {
     cwd: fileURLToPath(new URL('..', import.meta.url)),
     env: { ...process.env, ...env },
     stdio: 'inherit',
@@ -133,8 +142,13 @@ if (name === undefined) {
   process.stderr.write(`There is no search named "${name}".\n${list()}`);
   process.exitCode = 2;
 } else {
-  const { vitest, env } = searches[name];
-  runNode('scripts/build.mjs');
+  const { install, vitest, env } = searches[name];
+  if (install !== undefined) run('scripts/install-servers.sh', install);
+  run(process.execPath, ['scripts/build.mjs']);
   if (vitest === undefined) await runBundled(`test/stress/${name}.ts`, args);
-  else runNode('node_modules/vitest/vitest.mjs', ['run', ...vitest, ...args], { ...env, TRIB_LONG: '1' });
+  else
+    run(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...vitest, ...args], {
+      ...env,
+      TRIB_LONG: '1',
+    });
 }

@@ -3,7 +3,10 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** Files that take a minute or more. Without the durations of an earlier run, vitest would go by their size. */
 const longest = [
+  'e2e/releases/older-redis.servers',
+  'e2e/releases/newer-redis.servers',
   'docs/examples.servers',
+  'e2e/releases/valkey.servers',
   'e2e/versions/rolling-upgrade.servers',
   'engine/hazards.servers',
   'e2e/moves/all-operations.servers',

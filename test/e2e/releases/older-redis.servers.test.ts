@@ -1,0 +1,3 @@
+import { describeEveryCommand } from './every-command.shared.ts';
+
+describeEveryCommand('older Redis');

@@ -1,0 +1,127 @@
+/** The servers of one release: a cluster with data and applications, empty nodes, and a server outside any cluster. */
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { LOG_FILE } from '../../../src/local/process.ts';
+import { type Copy, copiesOn } from '../../helpers/data/copies.ts';
+import { type DatasetKey, loadDataset, makeDataset, ownerPorts } from '../../helpers/data/dataset.ts';
+import { slotTags } from '../../helpers/data/slot-tags.ts';
+import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { isRedis6, type RealServer } from '../../helpers/servers/engines.ts';
+import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
+import { members, type Scene } from '../networks/commands.ts';
+import { Application } from './applications.ts';
+import { loadEveryType, loadLibrary } from './data.ts';
+
+/** The first of the three empty nodes that `create` joins, and two nodes that are added to the first cluster. */
+export const [second, added, replacement] = [members, members + 3, members + 4];
+
+/** The first slot of each master has keys of all types. The next one has the keys of an application. */
+export const fullSlots = [0, 5461, 10_923] as const;
+const tags = slotTags();
+export const tagOf = (slot: number): string => tags[slot] ?? '';
+
+/** The keys of the cluster, of the second cluster, and of the server outside. */
+export type Keys = Readonly<Record<'cluster' | 'second' | 'outside', ReadonlyMap<string, Copy>>>;
+
+export class Site implements Scene {
+  readonly engine: RealServer;
+  readonly live: LiveCluster;
+  readonly source: Standalone;
+  readonly dataset: readonly DatasetKey[] = makeDataset(300, 20_261_227, Date.now());
+  readonly seeds: string;
+  readonly from: readonly string[];
+  readonly ports: readonly number[];
+  readonly logs: string[] = [];
+  /** By the slot of their keys. */
+  readonly applications = new Map<number, Application>();
+
+  private constructor(engine: RealServer, live: LiveCluster, source: Standalone) {
+    this.engine = engine;
+    this.live = live;
+    this.source = source;
+    this.seeds = this.addressOf(0);
+    this.from = ['--from', `127.0.0.1:${source.port}`];
+    this.ports = [...live.ports, source.port];
+  }
+
+  /** Everything ends with the running test. */
+  static async start(engine: RealServer): Promise<Site> {
+    const common = [
+      ['repl-diskless-sync-delay', '0'],
+      ['notify-keyspace-events', 'KEA'],
+    ] as const;
+    const live = await startCluster(members, {
+      ...{ engine, replicas: 1, spares: 5, nodeTimeoutMs: 3000 },
+      directives: [...common, ...(isRedis6(engine) ? [] : [['enable-debug-command', 'yes'] as const])],
+    });
+    onTestFinished(live.stop);
+    const log = join(live.dir, 'outside.log');
+    const source = await startStandalone(engine, [
+      ...common.flatMap(([name, value]) => [`--${name}`, value]),
+      ...['--logfile', log],
+    ]);
+    onTestFinished(source.stop);
+
+    const site = new Site(engine, live, source);
+    onTestFinished(() => site.disconnect(() => true));
+    site.logs.push(log);
+    for (const index of live.ports.keys()) {
+      const [, dir] = (await live.call(index, 'CONFIG', 'GET', 'dir')) as Buffer[];
+      site.logs.push(join(String(dir), LOG_FILE));
+    }
+    await site.#fill();
+    return site;
+  }
+
+  async #fill(): Promise<void> {
+    await loadDataset(this.portOf(0), this.dataset);
+    for (const [index, slot] of fullSlots.entries()) {
+      await loadEveryType(this.portOf(index), `{${tagOf(slot)}}`);
+      await loadLibrary(this.portOf(index));
+    }
+    await loadEveryType(this.source.port, 'outside:');
+  }
+
+  readonly addressOf = (index: number): string => this.live.addresses[index] ?? '';
+  readonly portOf = (index: number): number => this.live.ports[index] ?? 0;
+
+  /** Returns the index of the master that has the slot. */
+  async ownerOf(slot: number): Promise<number> {
+    return this.live.ports.indexOf((await ownerPorts(this.portOf(0)))[slot] ?? 0);
+  }
+
+  /** Connects the applications that are not connected, and starts or stops their consumers. */
+  async connect(withConsumers: boolean): Promise<void> {
+    for (const fullSlot of fullSlots) {
+      const slot = fullSlot + 1;
+      const cached = [0, 6, 14].map((index) => `{${tagOf(fullSlot)}}all:${index}`);
+      const application =
+        this.applications.get(slot) ??
+        (await Application.connect(this.portOf(await this.ownerOf(slot)), tagOf(slot), cached));
+      this.applications.set(slot, application);
+      await (withConsumers ? application.startConsumer() : application.stopConsumer());
+    }
+  }
+
+  disconnect(isChosen: (port: number, slot: number) => boolean): void {
+    for (const [slot, application] of this.applications) {
+      if (!isChosen(application.port, slot)) continue;
+      application.close();
+      this.applications.delete(slot);
+    }
+  }
+
+  async keys(): Promise<Keys> {
+    const keysOfCluster = async (index: number): Promise<Map<string, Copy>> => {
+      const masters = new Set(await ownerPorts(this.portOf(index)));
+      masters.delete(0);
+      return copiesOn([...masters], [0], { asking: true });
+    };
+    const [cluster, ofSecond, outside] = await Promise.all([
+      keysOfCluster(0),
+      keysOfCluster(second),
+      copiesOn([this.source.port]),
+    ]);
+    return { cluster, second: ofSecond, outside };
+  }
+}
