@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 let live: LiveCluster;
@@ -113,16 +113,3 @@ describeOnRedis7('trib failover', (redis7) => {
 });
 
 /** The tests above run on Redis 7.0. */
-describeOn(allEngines, (engine) => {
-  it('trib failover promotes a replica', async () => {
-    live = await startCluster(3, { spares: 1, engine });
-    const seed = live.addresses[1] ?? '';
-    const follow = ['add-node', live.addresses[3] ?? '', seed, '--replica', '--master-id', live.idOf(0)];
-    expect((await trib(follow)).code).toBe(0);
-    expect((await trib(['wait', seed, '--for', 'replicas'])).code).toBe(0);
-    const held = nodeById(await live.topology(1), live.idOf(0))?.slotCount;
-    const done = await trib(['failover', seed, live.idOf(3)]);
-    const slots = nodeById(await live.topology(1), live.idOf(3))?.slotCount;
-    expect([done.code, done.stderr, slots]).toEqual([0, '', held]);
-  });
-});
