@@ -39,14 +39,14 @@ export async function runRow(site: Site, row: Row, keys: Keys): Promise<Keys> {
   const before = row.writesKeys === true ? await site.keys() : keys;
 
   const ran = await trib(words);
+  const output = `trib ${words.join(' ')}\n${ran.stdout.slice(-3000)}${ran.stderr}`;
 
   const restarted = row.restarts?.(site) ?? [];
   const runIdsAfter = await runIdsOf(site.ports);
   expectNoCrashIn(site.logs);
   const changed = site.ports.filter((port) => runIdsAfter[port] !== runIds[port]);
-  expect(changed, 'The servers that are down or have restarted').toEqual(restarted);
+  expect(changed, `The servers that are down or have restarted after ${output}`).toEqual(restarted);
 
-  const output = `trib ${words.join(' ')}\n${ran.stdout.slice(-3000)}${ran.stderr}`;
   const exits = typeof row.exit === 'function' ? row.exit(site) : [row.exit];
   const expected = exits.map((exit) => (typeof exit === 'number' ? ([exit, /^/] as const) : exit));
   const [, text] = expected.find(([code]) => code === ran.code) ?? [];
