@@ -102,6 +102,8 @@ interface Release {
   readonly tested?: true;
   readonly adds?: readonly Trait[];
   readonly bugs?: readonly Bug[];
+  /** The first patch level with a bug of `bugs`, if that is not 0. */
+  readonly gains?: Readonly<Partial<Record<Bug, number>>>;
   /** The bugs that end in this series, each with the first patch level that is free of it. */
   readonly fixes?: Readonly<Partial<Record<Bug, number>>>;
 }
@@ -133,6 +135,7 @@ const releases: Readonly<Record<ServerVersion['brand'], readonly [Release, ...Re
       tested: true,
       adds: ['announces-taken-slots', 'info-sections'],
       bugs: ['crashes-at-expiry-in-open-slot', 'doubts-slot-owners', 'rewrite-drops-lines'],
+      gains: { 'doubts-slot-owners': 13 },
       fixes: { 'rewrite-drops-lines': 1, 'crashes-at-expiry-in-open-slot': 5 },
     },
     {
@@ -212,7 +215,8 @@ export function hasBug(version: ServerVersion, bug: Bug): boolean {
   for (const release of historyOf(version)) {
     const fixedIn = release.fixes?.[bug];
     if (fixedIn !== undefined) return compareSeries(version, release) === 0 && version.patch < fixedIn;
-    if (release.bugs?.includes(bug)) return true;
+    if (release.bugs?.includes(bug))
+      return compareSeries(version, release) > 0 || version.patch >= (release.gains?.[bug] ?? 0);
   }
   return false;
 }

@@ -1,5 +1,5 @@
 /**
- * Works around stale `owner_not_claiming_slot` bits in Redis 7.0 (set-slot.ts explains how they arise). If the target
+ * Works around stale `owner_not_claiming_slot` bits in Redis 7.0.13 and later 7.0 releases (set-slot.ts explains how they arise). If the target
  * has such a bit for a slot of the source, it returns the slot with the source's next packet after taking it, and
  * deletes its keys. An earlier move of the slot to the source left the bit there. It stays until a packet of the
  * source contains news, and cannot be queried.
