@@ -7,6 +7,8 @@
  */
 
 import type { Command } from '../client/command.ts';
+import { ReplyError } from '../client/command.ts';
+import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
 import { delay } from '../core/clock.ts';
@@ -14,17 +16,20 @@ import { TribError } from '../core/errors.ts';
 import type { RollBack } from '../plan/steps/roll-back.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { replicatesSetSlot } from '../protocol/text/server-replies.ts';
+import { askSettings } from '../survey/ask-settings.ts';
 import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { sendAll, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { refuseAny, sendAll, sendUntilReplicated, setSlots, setStable } from '../transfer/slot-commands.ts';
 import { StuckSlot } from '../transfer/stuck-slot.ts';
 import { whyLeft } from './gather-keys.ts';
 
 /** Time for clients that the owner has just redirected with ASK to finish their command. */
 const redirectedMs = 100;
 const slotsAtOnce = 16;
+const fullCoverage = 'cluster-require-full-coverage';
 
 /** Returns the rest of the step after an interruption. After a TribError the slots are still open, and served. */
 export async function rollBack(step: RollBack, context: StepContext): Promise<'done' | 'already' | RollBack> {
@@ -72,7 +77,7 @@ async function returnKeys(
   const left = new SlotSet(slots);
   await sendAll(holder, setSlots(slots, 'IMPORTING', bystanderId ?? target.id));
   try {
-    await sendAll(
+    await sendWithoutOutage(
       owner,
       slots.flatMap((slot): Command[] => [
         // An earlier run may have ended after DELSLOTS, which refuses an unassigned slot.
@@ -97,4 +102,21 @@ async function returnKeys(
     await sendAll(owner, [...left].flatMap(reopen));
     throw error instanceof StuckSlot ? whyLeft(source.address, target.address, [error]) : error;
   }
+}
+
+/**
+ * A SETSLOT that waits for replicas lets clients in after DELSLOTS. With that slot unassigned, the owner would refuse them
+ * for all its slots and unblock those that wait, so it stops requiring full coverage within the same request.
+ */
+async function sendWithoutOutage(owner: NodeClient, commands: readonly Command[]): Promise<void> {
+  const [info, settings] = await Promise.all([owner.info('server'), askSettings(owner, [fullCoverage])]);
+  if (!replicatesSetSlot(info) || settings?.get(fullCoverage) !== 'yes') return sendAll(owner, commands);
+  const [off, on] = [
+    ['CONFIG', 'SET', fullCoverage, 'no'],
+    ['CONFIG', 'SET', fullCoverage, 'yes'],
+  ];
+  const replies = await sendUntilReplicated(owner, [off, ...commands, on]);
+  refuseAny(owner, commands, replies.slice(1));
+  // A user who may not change the setting can still roll back.
+  if (!(replies[0] instanceof ReplyError)) refuseAny(owner, [on], replies.slice(-1));
 }

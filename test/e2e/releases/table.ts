@@ -25,6 +25,7 @@ import {
   queue,
   restartNodes,
   resumeMove,
+  rollBack,
 } from './uses.ts';
 
 const row = (name: string, exit: Row['exit'], use: Row['use'], more: Partial<Row> = {}): Row => ({
@@ -170,7 +171,7 @@ const withOpenSlot: readonly Row[] = [
     { writesKeys: true },
   ),
   row('reshard', [5, /open/], line('reshard CLUSTER --range 0 --to #2 --yes')),
-  row('fix --roll-back', 0, line('fix CLUSTER --roll-back --yes', owns(1, busySlot))),
+  row('fix --roll-back', 0, rollBack),
 ].map((each) => ({ ...each, name: `${each.name}, with an open slot` }));
 
 /** The writes of these wake a blocked client. */

@@ -1,4 +1,5 @@
 /** Command lines for the table, with what they need beforehand, that the table of networks does not have. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
@@ -70,6 +71,17 @@ export async function openSlot({ live, portOf }: Site): Promise<void> {
     await live.call(1, 'MIGRATE', '127.0.0.1', portOf(0), '', 0, 5000, 'KEYS', ...moved),
   ];
   expect(replies.map(String)).toEqual(['OK', 'OK', 'OK']);
+}
+
+/** The owner gives up the slot for a moment, and must go on serving its other slots. */
+export function rollBack(site: Site): ReturnType<ReturnType<typeof line>> {
+  const outages = (): number =>
+    readFileSync(site.logs[2] ?? '', 'latin1').split('Cluster state changed: fail').length;
+  const before = outages();
+  return line('fix CLUSTER --roll-back --yes', async (...args) => {
+    await owns(1, busySlot)(...args);
+    expect(outages()).toBe(before);
+  })(site);
 }
 
 /** Deletes the keys of the busy slot that match, on both of its ends. */
