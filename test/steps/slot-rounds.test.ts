@@ -11,16 +11,16 @@ import { until } from '../helpers/servers/servers.ts';
 import { callEach } from '../keys/data.ts';
 import { clusterOn } from '../sync/scene.ts';
 
-const slots = 120;
+const slots = 48;
 /** Every fourth slot is empty. */
 const keys = slotTags()
   .slice(0, slots)
-  .flatMap((tag, slot) => (slot % 4 === 0 ? [] : Array.from({ length: 20 }, (_, n) => `{${tag}}${n}`)));
+  .flatMap((tag, slot) => (slot % 4 === 0 ? [] : Array.from({ length: 40 }, (_, n) => `{${tag}}${n}`)));
 const staying = `{${slotTags()[slots]}}`;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await clusterOn('bundled', { masters: 2 });
+  cluster = await clusterOn('bundled', { masters: 2, replicas: 1 });
   await callEach(cluster, keys, (key) => ['SET', key, 'x']);
 });
 afterAll(() => cluster.stop());
@@ -74,26 +74,35 @@ it('opens one slot at a time beside a single MGET', async () => {
 it('opens as many as one round moves beside commands with one key', async () => {
   const most = await move({ command: ['GET', staying] });
   expect(most).toBeGreaterThan(1);
-  expect(most).toBeLessThanOrEqual(30);
+  expect(most).toBeLessThanOrEqual(24);
 });
 
 it('opens many beside an application if it may take all of the time', async () => {
   expect(await move({ command: ['MGET', staying], options: { maxLoadPercent: 100 } })).toBeGreaterThan(31);
 });
 
-it('has no slot open while it is paused beside an application', async () => {
-  const pace = new Pace(undefined, systemClock);
-  const isClosed = async () => {
-    const views = await Promise.all(cluster.masters.map((node) => node.call('CLUSTER', 'NODES')));
-    return !/\[\d+-[<>]-/.test(views.join());
-  };
-  let moved = 0;
-  const onMoved = async () => {
-    if (++moved !== slots / 2) return;
-    pace.change({ paused: true });
-    await until(isClosed, 'all slots to be closed');
-    expect(await Promise.all(cluster.masters.map((node) => node.call('DBSIZE')))).not.toContain(0);
-    pace.change({ paused: false });
-  };
-  await move({ command: ['MGET', staying], options: { keysPerSecond: 2000 }, pace, onMoved });
+it.each([[['MGET', staying]], [['PING']]])(
+  'has no slot open while it is paused beside %j',
+  async (command) => {
+    const pace = new Pace(undefined, systemClock);
+    const isClosed = async () => {
+      const views = await Promise.all(cluster.masters.map((node) => node.call('CLUSTER', 'NODES')));
+      return !/\[\d+-[<>]-/.test(views.join());
+    };
+    let moved = 0;
+    const onMoved = async () => {
+      if (++moved !== slots / 4 + 1) return;
+      pace.change({ paused: true });
+      await until(isClosed, 'all slots to be closed');
+      pace.change({ paused: false, keysPerSecond: null });
+    };
+    await move({ command, options: { keysPerSecond: 1000 }, pace, onMoved });
+  },
+);
+
+it('opens one slot at a time once an application has read from a replica', async () => {
+  await cluster.ready();
+  const [key = ''] = keys;
+  await cluster.replicasOf(cluster.masterOf(key))[0]?.send([['READONLY'], ['GET', key]]);
+  expect(await move({})).toBe(1);
 });

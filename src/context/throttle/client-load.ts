@@ -1,5 +1,5 @@
 /** Computes from INFO commandstats how much of a master's time trib and other clients have used, and for what. Pure. */
-import { type CommandStats, commandStats, type InfoFields } from '../../protocol/text/info.ts';
+import { type CommandStats, commandStats, type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 
 /**
  * What trib sends for any job, what MIGRATE sends to its target, and the commands of replicas and of monitoring. The
@@ -51,8 +51,8 @@ const notOfKeys: ReadonlySet<string> = new Set(
     ' ',
   ),
 );
-/** Most other commands take several keys only at times, which the count of TRYAGAIN then shows. */
-const ofSeveralKeys = ['mget', 'mset', 'msetnx'];
+/** Most other commands take several keys only at times, which the count of TRYAGAIN then shows. A script fails with other errors too. */
+const ofSeveralKeys = /^(?:mget|mset|eval|fcall)/;
 
 /** Like `usageBetween`, with INFO errorstats too. One request is enough. */
 export function trafficBetween(
@@ -65,8 +65,16 @@ export function trafficBetween(
     .flatMap(([name]) => (own.has(name) ? [] : name));
   const refusals = after.get('errorstat_TRYAGAIN');
   if (refusals !== undefined && refusals !== before.get('errorstat_TRYAGAIN')) return 'several keys';
-  if (sent.some((name) => ofSeveralKeys.includes(name))) return 'several keys';
+  // Redis 6.0 counts neither errors nor rejected calls.
+  const mayFail = (name: string) =>
+    ofSeveralKeys.test(name) || after.get(`cmdstat_${name}`)?.includes('rejected') === false;
+  if (sent.some(mayFail)) return 'several keys';
   return sent.length > 0 ? 'single keys' : 'none';
+}
+
+/** For INFO commandstats and stats of a replica. Applications keep their connections, so READONLY may be long ago. */
+export function hasServedReads(info: InfoFields): boolean {
+  return info.has('cmdstat_readonly') && (infoNumber(info, 'keyspace_hits') ?? 0) > 0;
 }
 
 /** By command; one for each of its subcommands. */

@@ -80,10 +80,14 @@ export class Pace {
     this.onChange();
   }
 
-  /** Waits until `keys` keys may move or the operator interrupts. Returns true if the moves were paused meanwhile. */
-  async pass(keys: number, signal?: AbortSignal): Promise<boolean> {
+  /**
+   * Waits until `keys` keys may move, the operator interrupts, or the caller `hurries`. Returns true if the moves were
+   * paused meanwhile.
+   */
+  async pass(keys: number, signal?: AbortSignal, hurries?: () => boolean): Promise<boolean> {
     let wasPaused = false;
     for (;;) {
+      if (hurries?.()) return wasPaused;
       wasPaused = (await this.untilContinued(signal)) || wasPaused;
       const { keysPerSecond } = this.#limits;
       if (keysPerSecond === null || signal?.aborted === true) return wasPaused;

@@ -49,6 +49,10 @@ export class Throttle {
     master.forgiveDebt();
   }
 
+  noteReaders(master: NodeClient): void {
+    this.#masterOf(master).hasReaders = true;
+  }
+
   /** Resolves when `trafficOn` is up to date. Does not wait for a master that hangs. */
   async lookAt(masters: readonly NodeClient[]): Promise<void> {
     await Promise.all(masters.map((client) => this.#masterOf(client).look()));

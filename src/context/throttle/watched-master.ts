@@ -40,6 +40,8 @@ export interface Watcher {
 
 export class WatchedMaster {
   readonly client: NodeClient;
+  /** Applications read from its replicas, where an open slot hurts as much as commands with several keys. */
+  hasReaders = false;
   readonly #watcher: Watcher;
   /** Commands that trib has sent and that applications use too, with the last time. */
   readonly #own = new Map<string, number>();
@@ -75,6 +77,7 @@ export class WatchedMaster {
   }
 
   get traffic(): Traffic {
+    if (this.hasReaders) return 'several keys';
     if (this.#nowMs - this.#trafficMs > trafficLastsMs) return 'none';
     return this.#hasSeenSeveralKeys ? 'several keys' : 'single keys';
   }

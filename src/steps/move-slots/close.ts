@@ -44,8 +44,8 @@ export interface Unclosed {
  */
 const restMs = 50;
 
-/** How the source learns that its slots are gone: from SETSLOT or from the target's packet. */
-export type NotifySource = 'setslot' | 'gossip';
+/** How the source learns that its slots are gone: from SETSLOT, from the target's packet, or later from `release`. */
+export type NotifySource = 'setslot' | 'gossip' | 'later';
 
 export class Closer {
   readonly #ends: Ends;
@@ -87,8 +87,13 @@ export class Closer {
     const lines = askedAgain ? await fetchNodes(source) : parseNodes(String(answers.at(-1)));
     await verifyEnds(this.#ends, empty, lines, this.#context);
     await giveToTarget(this.#ends, empty);
-    await untilReplicasKnow(this.#ends, empty, this.#silentReplicas, this.#context);
-    return { held, late: await this.closeTaken(empty, notify) };
+    return { held, late: notify === 'later' ? [] : await this.release(empty, notify) };
+  }
+
+  /** Like `closeTaken`, for slots that the target has just taken: its replicas must know of them first. */
+  async release(slots: readonly number[], notify: NotifySource): Promise<number[]> {
+    await untilReplicasKnow(this.#ends, slots, this.#silentReplicas, this.#context);
+    return this.closeTaken(slots, notify);
   }
 
   /** Like `close`, but queries the source first. */

@@ -37,6 +37,7 @@ export interface Ends {
   /** INFO server of each end. */
   readonly sourceInfo: InfoFields;
   readonly targetInfo: InfoFields;
+  readonly sourceReplicas: readonly NodeClient[];
   /** All other masters. */
   readonly others: readonly NodeClient[];
   /** Address of the target as seen from the source. */
@@ -110,6 +111,9 @@ async function prepare(
     ...infos,
     lost: new AbortController(),
     others,
+    sourceReplicas: views.source
+      .filter((line) => line.masterId === step.source.id && line.port !== 0 && !isFailing(line))
+      .map((line) => context.pool.at(peerOfLine(line))),
     targetForSource: await targetForSource(source, target, seen),
   };
   const shards = [step.source, step.target].map((master) => ({

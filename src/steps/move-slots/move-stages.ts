@@ -17,11 +17,13 @@ import { refuseUnacceptable } from './acceptance.ts';
 import { type Closer, closingCommands } from './close.ts';
 import type { Ends, Stages } from './ends.ts';
 import { notifyOthers, openSlots, retakeLostSlots } from './set-slot.ts';
-import { type MoveParts, moveFullSlots, roundLimit, trafficOn } from './slot-rounds.ts';
+import { isIdle, lookAtTraffic, type MoveParts, moveFullSlots } from './slot-rounds.ts';
 import type { Moved, OpenableSlot } from './slot-stream.ts';
 import { keysLost, keysRefused, whyStuck } from './stuck.ts';
 
-/** On idle masters, opens the next batch while one is being closed. */
+/** SETSLOT itself is cheap, but writing nodes.conf is not: a node writes it once per batch. */
+const emptyBatchSlots = 512;
+/** Opens the next batch while one is being closed. */
 const emptyBatchesAtOnce = 2;
 
 interface CountedSlot {
@@ -61,7 +63,7 @@ export async function moveStages(
 
   const [counts] = await Promise.all([
     countSlots(ends, stages.toMove, context),
-    context.pace?.throttle.lookAt([ends.source, ends.target]),
+    lookAtTraffic(ends, context),
   ]);
   const counted = Array.from(counts, ([slot, keys]) => ({ slot, keys }));
   await refuseUnacceptable(
@@ -76,10 +78,10 @@ export async function moveStages(
   const last = lastToMove(counted);
   const others = counted.filter((entry) => entry !== last);
   const empty = others.filter(({ keys }) => keys === 0).map(({ slot }) => slot);
-  const refilled = await moveEmptySlots(parts, empty, context);
+  const unmoved = await moveEmptySlots(parts, empty, context);
   const full: OpenableSlot[] = [
     ...late.map((slot) => ({ slot, keys: 1, state: 'late' as const })),
-    ...refilled.map((slot) => ({ slot, keys: 1, state: 'open' as const })),
+    ...unmoved,
     ...others.filter(({ keys }) => keys > 0).map((entry) => ({ ...entry, state: 'closed' as const })),
   ];
   const stuck = await moveFullSlots(parts, full, context);
@@ -143,21 +145,20 @@ export async function countSlots(
   return new Map(slots.map((slot, index) => [slot, counts[index] ?? 0]));
 }
 
-/** Returns slots that received keys before they were open. They are open now and must be drained. */
+/** Only while the masters are idle. Returns the rest, and the slots that are open because they have received keys. */
 async function moveEmptySlots(
   parts: MoveParts,
   slots: readonly number[],
   context: StepContext,
-): Promise<number[]> {
+): Promise<OpenableSlot[]> {
   const { ends, closer, moved } = parts;
   const refilled: number[] = [];
   let next = 0;
   const moveBatches = async (): Promise<void> => {
     while (next < slots.length) {
       for (const end of [ends.source, ends.target]) await context.pace?.throttle.giveWay(end, context.signal);
-      await context.pace?.untilContinued(context.signal);
-      if (context.signal.aborted || next === slots.length) return;
-      const batch = slots.slice(next, next + roundLimit(ends, context).slots);
+      if (context.signal.aborted || !isIdle(ends, context) || next === slots.length) return;
+      const batch = slots.slice(next, next + emptyBatchSlots);
       next += batch.length;
       await closer.ready();
       const answers = await openSlots(ends, batch, closingCommands(batch));
@@ -171,7 +172,9 @@ async function moveEmptySlots(
       for (const slot of batch) if (!unclosed.has(slot)) moved(slot, 0);
     }
   };
-  const length = trafficOn(ends, context) === 'none' ? emptyBatchesAtOnce : 1;
-  await allEnded(Array.from({ length }, moveBatches));
-  return refilled;
+  await allEnded(Array.from({ length: emptyBatchesAtOnce }, moveBatches));
+  return [
+    ...refilled.map((slot) => ({ slot, keys: 1, state: 'open' as const })),
+    ...slots.slice(next).map((slot) => ({ slot, keys: 0, state: 'closed' as const })),
+  ];
 }

@@ -70,9 +70,8 @@ export class SlotDrainer {
   readonly #context: StepContext;
   readonly #guard: SizeGuard;
   readonly #sender: Sender;
-  /** Keys do not wait until trib has waited this long for the source in total. */
-  #hurriesUntilMs = 0;
-  readonly #hurries = (): boolean => this.#ends.source.occupancy.waitedMs < this.#hurriesUntilMs;
+  /** True while keys are not to wait. */
+  #hurries = (): boolean => false;
 
   constructor(ends: DrainEnds, guard: SizeGuard, context: StepContext) {
     this.#ends = ends;
@@ -91,9 +90,14 @@ export class SlotDrainer {
     return this.#context.guards.of(this.#ends.target).maxBatchKeys;
   }
 
-  /** Lets keys move without a rest, a rate limit or a pause, for that much of the source's time. */
-  hurry(ms: number): void {
-    this.#hurriesUntilMs = this.#ends.source.occupancy.waitedMs + ms;
+  /** Lets keys move without a rest, a rate limit or a pause for `ms` of the source's time, from when `begins` is true. */
+  hurry(ms: number, begins = (): boolean => true): void {
+    const { occupancy } = this.#ends.source;
+    let untilMs: number | undefined;
+    this.#hurries = () => {
+      if (untilMs === undefined && begins()) untilMs = occupancy.waitedMs + ms;
+      return untilMs !== undefined && occupancy.waitedMs < untilMs;
+    };
   }
 
   /**
@@ -139,7 +143,7 @@ export class SlotDrainer {
       const batches = slots.map(({ keys }) => keys);
       const all = ([] as Buffer[]).concat(...batches);
       if ((await this.#guard.fit(all)).now.length < all.length) return;
-      if (!this.#hurries()) await pace?.pass(all.length, signal);
+      await pace?.pass(all.length, signal, this.#hurries);
       const replies = await this.#send(0, batches, moveOptions.replace);
       const refused: [SmallSlot, ReplyError][] = [];
       for (const [index, small] of slots.entries()) {
@@ -221,7 +225,7 @@ export class SlotDrainer {
     if (stays !== undefined) staying.set(stays.key.latin1Slice(), { ...stays, database });
     if (now.length === 0) return undefined;
     // After an interruption, open slots are finished without a rate limit.
-    if (!this.#hurries() && (await pace?.pass(now.length, signal))) renew();
+    if (await pace?.pass(now.length, signal, this.#hurries)) renew();
     // Listing the remaining keys in the same pipeline saves a round trip.
     const listing = this.listKeys(slot, staying.size);
     const [reply = null, next = null] = await this.#send(database, [now], replace, [listing]);

@@ -89,9 +89,11 @@ describe('The traffic of applications', () => {
     ['none', []],
     ['none', [line('ping', 9), line('scan', 1), line('migrate', 3), line('del', 1)]],
     ['single keys', [line('get', 6)]],
-    ['single keys', [line('evalsha', 0, 0, 1)]],
+    ['single keys', [line('exists', 0, 0, 1)]],
+    ['several keys', [line('evalsha', 1)]],
+    ['several keys', ['cmdstat_exists:calls=1,usec=1,usec_per_call=1.00']],
     ['several keys', [line('mget', 6)]],
-    ['several keys', [line('evalsha', 0, 0, 1), 'errorstat_TRYAGAIN:count=3']],
+    ['several keys', [line('exists', 0, 0, 1), 'errorstat_TRYAGAIN:count=3']],
   ])('is "%s" after %j', (traffic, changes) => {
     const [earlier, later] = [parseInfo(before.join('\n')), parseInfo([...before, ...changes].join('\n'))];
     expect(trafficBetween(earlier, later, new Set(['del']))).toBe(traffic);
