@@ -31,24 +31,33 @@ export async function sendAll(client: NodeClient, commands: readonly Command[]):
   refuseAny(client, commands, await sendUntilReplicated(client, commands));
 }
 
-const allowsTransactions = new WeakMap<NodeClient, boolean>();
+/**
+ * A master pauses writes while it hands over to its replica, but not SETSLOT. If it took a slot then, it would stay a
+ * master beside its successor, and Redis 7.2 and newer crash on that. The pause holds back a request with this command.
+ */
+const heldByPause = ['PUBLISH', '__trib__:slots', ''];
+const rights = new WeakMap<NodeClient, { readonly transacts: boolean; readonly guard: readonly Command[] }>();
 
 /**
- * Executes the commands in one transaction, or `otherwise` without one if the node denies MULTI or EXEC. Throws like
- * sendAll.
+ * Executes the commands in one transaction, or `otherwise` without one if the node denies MULTI or EXEC. Both wait for
+ * the end of a manual failover, unless PUBLISH is denied. Throws like sendAll.
  */
 export async function sendAtomically(
   client: NodeClient,
   commands: readonly Command[],
   otherwise = commands,
 ): Promise<void> {
-  if (!allowsTransactions.has(client)) {
-    const [, ended] = await client.pipeline([['MULTI'], ['EXEC']], { repeatable: true });
-    const isDenied = ended instanceof ReplyError && !isUnavailable(ended.message);
-    allowsTransactions.set(client, !isDenied);
+  let allowed = rights.get(client);
+  if (allowed === undefined) {
+    const replies = await client.pipeline([['MULTI'], ['EXEC'], heldByPause], { repeatable: true });
+    const [, transacts = true, publishes] = replies.map(
+      (reply) => !(reply instanceof ReplyError) || isUnavailable(reply.message),
+    );
+    allowed = { transacts, guard: publishes ? [heldByPause] : [] };
+    rights.set(client, allowed);
   }
-  if (allowsTransactions.get(client) === false) return sendAll(client, otherwise);
-  const sent: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
+  if (!allowed.transacts) return sendAll(client, [...allowed.guard, ...otherwise]);
+  const sent: readonly Command[] = [['MULTI'], ...commands, ...allowed.guard, ['EXEC']];
   const replies = await client.pipeline(sent, { repeatable: true });
   refuseAny(client, sent, replies);
   const results = replies.at(-1);

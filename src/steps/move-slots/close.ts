@@ -86,6 +86,7 @@ export class Closer {
     if (empty.length === 0) return { held, late: [] };
     const lines = askedAgain ? await fetchNodes(source) : parseNodes(String(answers.at(-1)));
     await verifyEnds(this.#ends, empty, lines, this.#context);
+    this.#context.pace?.throttle.noteOwn(this.#ends.target, ['PUBLISH']);
     await giveToTarget(this.#ends, empty);
     return { held, late: notify === 'later' ? [] : await this.release(empty, notify) };
   }

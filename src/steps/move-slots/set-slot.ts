@@ -108,8 +108,10 @@ export async function giveToTarget(
  * them then. The target's keys in them are gone. Returns these slots.
  */
 export async function retakeLostSlots({ step, target }: Ends, slots: readonly number[]): Promise<number[]> {
-  const own = (await fetchNodes(target)).find(({ id }) => id === step.target.id);
-  const owned = SlotSet.fromRanges(own?.slots ?? []);
+  const lines = await fetchNodes(target);
+  const own = lines.find(({ id }) => id === step.target.id);
+  // Any other owner, such as a promoted replica of the target, has the keys, and would delete them.
+  const owned = SlotSet.fromRanges(lines.flatMap(({ id, slots: its }) => (id === step.source.id ? [] : its)));
   const lost = slots.filter((slot) => !owned.has(slot));
   if (lost.length > 0 && isMaster(own)) await takeUnclaimed(step, target, lost);
   return lost;
