@@ -1,9 +1,13 @@
 /**
- * Encodes commands and represents replies. A string argument is sent as UTF-8, a Buffer unchanged.
+ * Encodes commands, and represents replies and failures. A string argument is sent as UTF-8, a Buffer unchanged.
  * Source: the RESP specification.
+ *
+ * A request fails in one of four ways: NotNow (not executed, and passing), ConnectionLost or the code "timeout" (outcome
+ * unknown), the code "auth" (denied), or any other TribError (refused for good).
  */
-import { TribError } from '../core/errors.ts';
+import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
+import { isRefusedForNow, type ServerState, stateIn } from '../protocol/text/server-replies.ts';
 
 type Arg = string | Buffer | number;
 export type Command = readonly Arg[];
@@ -28,6 +32,41 @@ export class ReplyError extends Error {
   get code(): string {
     return this.message.split(' ', 1)[0] ?? '';
   }
+
+  get state(): ServerState | undefined {
+    return stateIn(this.message);
+  }
+
+  /** The command was not executed, and the cause will pass. */
+  get isPassing(): boolean {
+    return isRefusedForNow(this.message);
+  }
+}
+
+/** The work was not done, for a cause that will pass. */
+export class NotNow extends TribError {
+  readonly state: ServerState | undefined;
+  readonly loadedPercent: number | undefined;
+
+  constructor(
+    message: string,
+    options: TribErrorOptions & { readonly loadedPercent?: number | undefined } = {},
+  ) {
+    super('failed', message, options);
+    this.state = options.cause instanceof ReplyError ? options.cause.state : undefined;
+    this.loadedPercent = options.loadedPercent;
+  }
+}
+
+/** A wait has used up its time, so that repeating the work would only wait again. */
+export class GaveUp extends TribError {}
+
+/** True if another attempt may succeed: the state will pass, or the node may return or be replaced. */
+export function isTemporary(
+  error: unknown,
+): error is TribError & { readonly code: 'failed' | 'connect' | 'timeout' } {
+  if (!(error instanceof TribError) || error instanceof GaveUp) return false;
+  return error instanceof NotNow || error.code === 'connect' || error.code === 'timeout';
 }
 
 /** The connection failed before the reply arrived. The node may have executed the command. */
@@ -106,7 +145,7 @@ export function refusal(address: Address, command: Command, error: ReplyError): 
         hint: 'Check the password, the username and the permissions of the user (ACL).',
       });
     default:
-      return new TribError('failed', message);
+      return error.isPassing ? new NotNow(message, { cause: error }) : new TribError('failed', message);
   }
 }
 

@@ -22,14 +22,19 @@ export interface DialOptions {
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
   const { tls, proxy, connectTimeoutMs: timeoutMs } = options;
   if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls);
-  const tunnel = await openSocket(proxy, clock, timeoutMs).catch((error: unknown) => {
+  const tunnel = await dialProxy(proxy, clock, options);
+  await openTunnel(tunnel, proxy, address, timeoutMs);
+  return tls === undefined ? tunnel : openSocket(address, clock, timeoutMs, tls, tunnel);
+}
+
+/** Throws a ConnectionLost. */
+export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: DialOptions): Promise<Socket> {
+  return openSocket(proxy, clock, connectTimeoutMs).catch((error: unknown) => {
     // Without its cause, since it says nothing about the node.
     throw new ConnectionLost(messageOf(error).replace('connect to', 'connect to the proxy'), {
       hint: 'Is the proxy running? ssh -D PORT offers one.',
     });
   });
-  await openTunnel(tunnel, proxy, address, timeoutMs);
-  return tls === undefined ? tunnel : openSocket(address, clock, timeoutMs, tls, tunnel);
 }
 
 function openSocket(

@@ -2,12 +2,13 @@
  * Reports the keys that change on a server, except by the writes of one connection. Uses client-side caching in its
  * broadcasting mode, with a second connection for the messages. Source: Redis tracking.c.
  */
+
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import { serverHasBug } from '../protocol/text/server-bugs.ts';
 import { brandedVersion } from '../protocol/text/server-replies.ts';
-import { ReplyError } from './command.ts';
+import { isTemporary, ReplyError } from './command.ts';
 import type { NodeClient } from './node-client.ts';
 import { Subscription } from './subscription.ts';
 
@@ -54,8 +55,8 @@ export class Invalidations {
       onMessage: (message) =>
         Array.isArray(message) ? onChange(message.map((key) => key.latin1Slice())) : onGap(),
     }).catch((error: unknown) => {
-      const isRefused = error instanceof TribError && error.code !== 'connect' && error.code !== 'timeout';
-      if (isRefused) return new ReplyError(error.message.replace(/^.*? refused SUBSCRIBE: /, ''));
+      if (error instanceof TribError && !isTemporary(error))
+        return new ReplyError(error.message.replace(/^.*? refused SUBSCRIBE: /, ''));
       throw error;
     });
     if (subscription instanceof ReplyError) return subscription;

@@ -1,6 +1,7 @@
 /**
  * Sends commands to one node. Connects and authenticates when needed, and reconnects after a failure. A command whose
- * reply was lost is only repeated if the caller marks it as repeatable. The pool gives each client the proof that its
+ * reply was lost is only repeated if the caller marks it as repeatable; one that the node has put off is (waiting.ts).
+ * The pool gives each client the proof that its
  * connections must pass.
  */
 
@@ -24,6 +25,7 @@ import {
   type Command,
   ConnectionLost,
   type EncodedCommands,
+  NotNow,
   type Reply,
   ReplyError,
   refusal,
@@ -34,6 +36,7 @@ import type { DialOptions } from './dial.ts';
 import { Occupancy } from './occupancy.ts';
 import { OtherServer, type Proof } from './proof.ts';
 import type { SocksProxy } from './proxy.ts';
+import { isWaitedFor, reasonToResend, type Waiting } from './waiting.ts';
 
 export interface ClientOptions extends DialOptions {
   /** The database to select on every connection. Default: 0. */
@@ -47,6 +50,8 @@ export interface ClientOptions extends DialOptions {
   readonly sourceProxy?: SocksProxy | undefined;
   /** The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
   readonly onlyMembers?: boolean;
+  /** Without it, LOADING and BUSY are replies like any other. */
+  readonly waiting?: Waiting | undefined;
   /** Default timeout of a request. */
   readonly replyTimeoutMs: number;
   /** How long a repeatable request is retried after the connection breaks; 10 s by default. */
@@ -66,6 +71,8 @@ export interface RequestOptions {
   /** The command has the same effect if it is executed twice, so it is repeated after a lost connection. */
   readonly repeatable?: boolean;
   readonly timeoutMs?: number;
+  /** How long the node may load or be busy, within the deadline of the operation. Default: `timeoutMs`, if given. */
+  readonly waitMs?: number | undefined;
 }
 
 const retryPauseMs = growing(20, 500);
@@ -215,8 +222,11 @@ export class NodeClient {
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */
   pipeline(commands: readonly Command[] | EncodedCommands, options: RequestOptions = {}): Promise<Reply[]> {
-    const send = () => this.#pipeline(commands, options.timeoutMs ?? this.#options.replyTimeoutMs);
-    if (options.repeatable !== true) return send();
+    const { repeatable = false, timeoutMs, waitMs = timeoutMs } = options;
+    const sendOnce = () => this.#pipeline(commands, timeoutMs ?? this.#options.replyTimeoutMs);
+    const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
+    const send = () => this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs) ?? sendOnce();
+    if (!repeatable) return send();
     return retry(send, {
       clock: this.#clock,
       timeoutMs: () => this.#retryTimeoutMs,
@@ -246,7 +256,7 @@ export class NodeClient {
     // An open connection may have a state, such as WATCH.
     if (lender === undefined || this.#connection?.closed === false || this.allowance.take(this)) {
       try {
-        return await this.#measure(await this.connect(timeoutMs), commands, timeoutMs);
+        return await this.#measure(await this.#connect(timeoutMs), commands, timeoutMs);
       } catch (error) {
         if (lender === undefined || !(error instanceof ConnectionLost && isMaxClients(error.message)))
           throw error;
@@ -255,7 +265,7 @@ export class NodeClient {
     }
     // A timeout closes the connection, and the requests of other clients may come first.
     const sharedTimeoutMs = Math.max(timeoutMs, lender.#options.replyTimeoutMs);
-    const connection = await lender.connect(timeoutMs);
+    const connection = await lender.#connect(timeoutMs);
     this.#link.hasConnected = true;
     return this.#measure(connection, commands, sharedTimeoutMs);
   }
@@ -289,7 +299,20 @@ export class NodeClient {
    * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH, the proof and SELECT.
    * Throws a TribError: "connect", "auth", "timeout".
    */
-  connect(timeoutMs = this.#options.replyTimeoutMs): Promise<Connection> {
+  async connect(timeoutMs?: number): Promise<Connection> {
+    const { waiting, replyTimeoutMs } = this.#options;
+    const connect = () =>
+      this.#connect(timeoutMs ?? replyTimeoutMs).catch((error: unknown) =>
+        error instanceof NotNow ? error : Promise.reject(error),
+      );
+    const refusalIn = (result: Connection | NotNow) =>
+      result instanceof NotNow && isWaitedFor(result.cause) ? result.cause : undefined;
+    const result = await (waiting?.repeat(this.address, connect, refusalIn, timeoutMs) ?? connect());
+    if (result instanceof NotNow) throw result;
+    return result;
+  }
+
+  #connect(timeoutMs: number): Promise<Connection> {
     if (this.#connection?.closed === false) return Promise.resolve(this.#connection);
     const shared = this.#link.connection;
     if (shared?.closed === false && this.#proof?.accepts(shared) !== false) {

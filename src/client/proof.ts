@@ -4,8 +4,8 @@ import { TribError } from '../core/errors.ts';
 import { shortId } from '../core/short-id.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
-import { isSentinelInfo, isUnavailable } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, ReplyError, refusal } from './command.ts';
+import { isSentinelInfo } from '../protocol/text/server-replies.ts';
+import { ConnectionLost, ReplyError, refusal } from './command.ts';
 import type { Connection } from './connection.ts';
 import type { Directory } from './directory.ts';
 import type { Peer } from './peer.ts';
@@ -58,7 +58,7 @@ export class Proof {
     const questions = [['INFO', 'server'], ...(streams === undefined ? [] : [['INFO', 'replication']])];
     const replies = await connection.send(questions, timeoutMs);
     const refused = replies.find((reply) => reply instanceof ReplyError);
-    if (refused !== undefined) throw unproven(address, ['INFO'], refused);
+    if (refused !== undefined) throw unproven(address, refused);
     const info = parseInfo(replies.join('\n'));
     const runId = info.get('run_id') ?? '';
     connection.runId = runId;
@@ -80,19 +80,22 @@ export class Proof {
 async function askNodeId(connection: Connection, timeoutMs: number): Promise<string | undefined> {
   let command = ['CLUSTER', 'MYID'];
   let [reply] = await connection.send([command], timeoutMs);
-  if (reply instanceof ReplyError && !isUnavailable(reply.message)) {
+  if (reply instanceof ReplyError && !reply.isPassing) {
     // The ACL users of the manual may lack CLUSTER MYID, but not this. In a large cluster its reply is long.
     command = ['CLUSTER', 'NODES'];
     [reply] = await connection.send([command], timeoutMs);
   }
   if (!(reply instanceof ReplyError)) return /^(\w+)(?:$| \S+ myself)/m.exec(String(reply))?.[1];
-  if (isUnavailable(reply.message)) throw unproven(connection.address, command, reply);
+  if (reply.isPassing) throw refusal(connection.address, command, reply);
   return undefined;
 }
 
-function unproven(address: Address, command: Command, cause: ReplyError): TribError {
-  const { code, message, hint } = refusal(address, command, cause);
-  return code === 'auth'
-    ? new TribError(code, message, { ...(hint !== undefined && { hint }), cause })
-    : new ConnectionLost(message, { cause });
+function unproven(address: Address, cause: ReplyError): TribError {
+  const error = refusal(address, ['INFO'], cause);
+  return cause.isPassing
+    ? error
+    : new TribError(error.code, error.message, {
+        ...(error.hint !== undefined && { hint: error.hint }),
+        cause,
+      });
 }

@@ -1,8 +1,10 @@
 /** Reports what a cluster still lacks to be available, converged or fully replicated. Pure. */
+
 import { counted } from '../core/counted.ts';
 import type { NodeLine } from '../protocol/text/nodes.ts';
-import { findDisagreements } from './disagreement.ts';
+import { findDisagreements, isPropagating } from './disagreement.ts';
 import { isSettled } from './merge.ts';
+import { findSides } from './sides.ts';
 import {
   type ClusterNode,
   distinctViews,
@@ -39,7 +41,7 @@ export function goalsOf(topology: Topology): Map<string, number> {
 }
 
 /** Unmet conditions, a sentence each without a full stop; empty if the condition holds. */
-export function missingFor(condition: Condition, topology: Topology, goals: Goals): string[] {
+export function missingFor(condition: Condition, topology: Topology, goals: Goals = new Map()): string[] {
   switch (condition) {
     case 'ok':
       return [...silentOwners(topology), ...refusals(topology), ...uncovered(topology)];
@@ -53,6 +55,43 @@ export function missingFor(condition: Condition, topology: Topology, goals: Goal
     case 'replicas':
       return replicasBehind(topology, goals);
   }
+}
+
+/**
+ * What keeps a cluster from being ready for a change, and passes by itself after another change or a start. Every command
+ * waits for this. Nothing passes between nodes that are apart, and a node that is down may never be known to all.
+ */
+export function stillPassing(topology: Topology): string[] {
+  const { partitions, memberships } = findSides(topology);
+  const spreads = isPropagating(topology) && partitions.length === 1;
+  const isWhole = topology.nodes.every(({ view }) => view !== undefined) && memberships.length === 1;
+  // A new master refuses clients for its node timeout. If all nodes refuse them, waiting does not help.
+  const isServed = viewsOf(topology).some(({ state }) => state === 'ok');
+  return [
+    ...(isWhole ? [...strangers(topology), ...differingRoles(topology)] : []),
+    ...(isWhole && isServed ? refusals(topology) : []),
+    ...(spreads ? ['the nodes disagree about the owners of slots'] : []),
+  ];
+}
+
+/** A replica connects to its master at once, and tries again every second. */
+export const connectMs = 3000;
+
+/** The replicas among the nodes that await or load their copy, or have had less than `connectMs` to ask for it. */
+export function copiesUnderWay(
+  topology: Topology,
+  nodes: readonly ClusterNode[],
+  waitedMs = connectMs,
+): string[] {
+  return nodes.flatMap((node) => {
+    const master = nodeById(topology, node.masterId ?? '');
+    if (master?.view === undefined || (node.view?.masterLinkUp ?? node.refusal !== 'loading')) return [];
+    const isCopying =
+      node.refusal === 'loading' || node.view?.replication.syncing || master.view.replication.isCopying;
+    return isCopying || waitedMs < connectMs
+      ? `${nameOfNode(node)} is still getting its copy from ${nameOfNode(master)}`
+      : [];
+  });
 }
 
 function silences({ nodes }: Topology): string[] {

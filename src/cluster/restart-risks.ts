@@ -35,7 +35,7 @@ export function whyUnsteady(topology: Topology, nextId?: string): string | undef
   });
   return (
     blockingFindings(topology)[0]?.message.replace(/\.$/, '') ??
-    missingFor('converged', topology, new Map())[0] ??
+    missingFor('converged', topology)[0] ??
     unsynced[0]
   );
 }

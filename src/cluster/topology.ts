@@ -82,6 +82,8 @@ export interface Replication {
   readonly offset: number | undefined;
   /** True while a replica receives a full synchronization. */
   readonly syncing: boolean;
+  /** True while a replica of this master awaits or receives one. */
+  readonly isCopying?: boolean;
   /** Seconds since a replica last received data from its master. */
   readonly silentSeconds: number | undefined;
   /** Replication ID: names the history to which the offset belongs. */

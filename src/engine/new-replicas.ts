@@ -2,6 +2,7 @@
 
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { connectMs } from '../cluster/readiness.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
 import { isLocked } from '../cluster/write-lock.ts';
@@ -15,8 +16,6 @@ import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
 const firstCopyMs = 10_000;
-/** A replica connects to its master at once, and tries again every second. */
-const connectMs = 3000;
 const pauseMs = 100;
 
 /** INFO replication of a master and of the replicas that the plan leaves it. */

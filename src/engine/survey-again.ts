@@ -25,7 +25,7 @@ const replyTimeoutMs = 5000;
 const shortTimeoutMs = 500;
 const nodesAtOnce = 200;
 
-/** Returns the present cluster. Throws a TribError ("unsafe"). */
+/** Returns the present cluster. Throws a TribError: "unsafe", or the failure of a node that no other can report on. */
 export async function* surveyAgain(
   plan: Plan,
   approved: Topology,
@@ -54,14 +54,19 @@ export async function* surveyAgain(
 async function askEach(before: Topology, pool: ClientPool): Promise<Topology> {
   const parser = new NodesParser();
   const silences: Silence[] = [];
+  const failures = new Map<string, unknown>();
   const ask = async ({ id, address, view }: ClusterNode): Promise<NodeView[]> => {
     const timeoutMs = view === undefined ? shortTimeoutMs : replyTimeoutMs;
     const settings = view?.settings !== undefined;
     const found = await findNodeAt(pool, pool.addressOf({ id, address }), {
       parser,
       timeoutMs,
+      waitMs: view === undefined ? 0 : Number.POSITIVE_INFINITY,
       settings,
-    }).catch((error: unknown) => silenceOf(address, error));
+    }).catch((error: unknown) => {
+      failures.set(id, error);
+      return silenceOf(address, error);
+    });
     if ('id' in found && found.id === id) return [found];
     silences.push('id' in found ? { ...displacedBy(found), address } : found);
     return [];
@@ -73,6 +78,11 @@ async function askEach(before: Topology, pool: ClientPool): Promise<Topology> {
     return { ...before, ...mergeViews(before.seed, views, silences) };
   };
   const known = await askAll(before.nodes.filter(hasAddress));
+  // No node that answers can tell what has become of these.
+  const lost = before.nodes.find(
+    ({ id, view }) => view !== undefined && nodeById(known, id) === undefined && failures.has(id),
+  );
+  if (lost !== undefined) throw failures.get(lost.id);
   const joined = known.nodes.filter((node) => hasAddress(node) && nodeById(before, node.id) === undefined);
   return joined.length === 0 ? known : askAll(joined);
 }

@@ -16,7 +16,6 @@ import { Interrupted } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { PlanOperation } from '../plan/plan.ts';
 import { type ListedClient, parseClients } from '../protocol/text/client-list.ts';
-import { isOccupied } from './wait-for-nodes.ts';
 
 /** More than one, so that two runs still share a node when one has failed or left. */
 const witnessCount = 3;
@@ -30,7 +29,7 @@ const replyTimeoutMs = 2000;
 
 /**
  * Waits for the other runs of the operation on these nodes, for as long as they are alive. Then runs `attempt`, which
- * must survey the cluster itself; again if it meets another process or a loading node, up to the join timeout.
+ * must survey the cluster itself; again if it meets another process, up to the join timeout.
  */
 export async function* inTurn<Result>(
   operation: PlanOperation,
@@ -47,8 +46,7 @@ export async function* inTurn<Result>(
       try {
         return yield* attempt();
       } catch (error) {
-        const isTemporary = error instanceof Conflict || isOccupied(error);
-        if (!isTemporary || context.clock.monotonicMs() > deadlineMs) throw error;
+        if (!(error instanceof Conflict) || context.clock.monotonicMs() > deadlineMs) throw error;
         // A job that stayed announced would keep the others from their attempts.
         context.job.close();
         yield note(`${error.message} Trying again.`);

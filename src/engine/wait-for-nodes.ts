@@ -1,5 +1,6 @@
 /** Waits, before an operation begins, for host names to resolve and for nodes to start and load their data. */
 
+import { isTemporary } from '../client/command.ts';
 import { ClientPool } from '../client/pool.ts';
 import { type Context, stillWaiting } from '../context/context.ts';
 import { note } from '../context/events.ts';
@@ -9,7 +10,6 @@ import { poll } from '../core/poll.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { SharedAddress } from '../survey/addresses.ts';
 import { findNodeAt } from '../survey/ask-node.ts';
-import { NodeRefuses } from '../survey/outage.ts';
 
 export interface WaitForNodesOptions {
   /** How long to wait for the nodes to resolve, start and load their data. By default they must answer at once. */
@@ -36,7 +36,10 @@ export async function waitForNodes(
     context.pool.options.connectTimeoutMs,
     Math.max(replyTimeoutMs, waitForNodesMs),
   );
-  const pool = new ClientPool({ ...context.pool.options, retryTimeoutMs: 0, connectTimeoutMs }, clock);
+  const pool = new ClientPool(
+    { ...context.pool.options, waiting: undefined, retryTimeoutMs: 0, connectTimeoutMs },
+    clock,
+  );
   const findMissing = async (): Promise<string[]> => {
     const asking = [...addresses.map((address) => whyLoading(pool, address)), whatElse(pool)];
     return (await Promise.all(asking.map((reasons) => reasons.catch(temporaryReason)))).flat();
@@ -68,13 +71,6 @@ async function whyLoading(pool: ClientPool, { host, port }: Address): Promise<st
 function temporaryReason(error: unknown): string[] {
   // A node behind it has answered.
   if (error instanceof SharedAddress) return [];
-  if (isOccupied(error)) return [error.message];
-  if (error instanceof TribError && (error.code === 'connect' || error.code === 'timeout'))
-    return [error.message];
+  if (isTemporary(error)) return [error.message];
   throw error;
-}
-
-/** True for the error of a node that runs, and will answer later: it loads its data, for example. */
-export function isOccupied(error: unknown): error is NodeRefuses {
-  return error instanceof NodeRefuses && error.refusal !== 'not-clustered';
 }

@@ -1,4 +1,8 @@
 /** Runs an operation with its own context, and ends it properly however its caller stops. */
+
+import { NotNow } from '../client/command.ts';
+import { dialProxy } from '../client/dial.ts';
+import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { Channel } from '../context/channel.ts';
 import { type Context, defaultJoinTimeoutMs } from '../context/context.ts';
@@ -9,8 +13,10 @@ import { nameJobsIn } from '../context/jobs/refuse-beside-jobs.ts';
 import { openPool } from '../context/open-pool.ts';
 import type { OperationOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
+import { systemClock } from '../core/clock.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { systemRandom } from '../core/random.ts';
+import type { Address } from '../protocol/text/addresses.ts';
 
 /**
  * The operation continues after a `yield` only when its caller has handled the event; `context.emit` does not wait.
@@ -39,8 +45,7 @@ export async function* withContext<Options extends OperationOptions>(
       yield event;
     }
   } catch (error) {
-    if (error instanceof Interrupted) throw new TribError('interrupted', 'Interrupted while waiting.');
-    if (error instanceof TribError) await context.crashes.afterFailure();
+    await throwDeeperCause(error, context, hasBegun);
     throw hasBegun || topology === undefined ? error : await nameJobsIn(error, context, topology);
   } finally {
     left.abort();
@@ -73,6 +78,22 @@ async function* withEmitted(
   }
 }
 
+/** Throws if the error is only a symptom. */
+async function throwDeeperCause(error: unknown, context: Context, hasBegun: boolean): Promise<void> {
+  if (error instanceof Interrupted || (error instanceof NotNow && context.signal.aborted && !hasBegun))
+    throw new TribError('interrupted', 'Interrupted while waiting.');
+  if (!(error instanceof TribError) || error.code === 'usage') return;
+  const { options, clock } = context.pool;
+  // Without its proxy, trib knows nothing of the nodes, whatever it has concluded from their silence.
+  if (options.proxy !== undefined) (await dialProxy(options.proxy, clock, options)).destroy();
+  await context.crashes.afterFailure();
+}
+
+/** For operations that report a node that loads or is busy, and do not wait for it. */
+export function withoutWaiting<Options extends OperationOptions>(options: Options): Options {
+  return { ...membersOf(options), client: { ...options.client, waiting: undefined } };
+}
+
 function refuseWrongLoad({ maxLoadPercent: percent = 100 }: OperationOptions): void {
   if (!Number.isInteger(percent) || percent < 1 || percent > 100)
     throw new TribError('usage', `maxLoadPercent takes a whole number from 1 to 100, not ${percent}.`);
@@ -83,9 +104,8 @@ function openContext<Options extends OperationOptions>(
   emit: Context['emit'],
   left: AbortSignal,
 ): Context & Options {
-  const pool = openPool(options);
-  const { clock } = pool;
   const {
+    clock = systemClock,
     random = systemRandom,
     pace = new Pace(undefined, clock),
     joinTimeoutMs = defaultJoinTimeoutMs,
@@ -95,8 +115,12 @@ function openContext<Options extends OperationOptions>(
     emit({ type: 'giving-way', nodes: pace.throttle.givesWayOn, maxLoadPercent: pace.limits.maxLoadPercent });
   // The ID is no secret, and `random.hex` would load the crypto module for every command.
   const jobId = Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
-  const job = new Job({ pool, clock, jobId }, pace);
   const signal = options.signal === undefined ? left : AbortSignal.any([left, options.signal]);
+  const onWait = (node: Address, reason: string): void => emit({ type: 'retrying', node, reason });
+  const pool = openPool(options, {
+    waiting: new Waiting({ clock, timeoutMs: joinTimeoutMs, signal, onWait }),
+  });
+  const job = new Job({ pool, clock, jobId }, pace);
   const startMs = clock.monotonicMs();
   const elapsedMs = (): number => clock.monotonicMs() - startMs;
   return {

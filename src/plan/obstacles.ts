@@ -93,6 +93,7 @@ function obstacles(topology: Topology, { there, known, closed }: Needs): Finding
       case 'master-unavailable':
         return there(nodes[0] ?? '');
       case 'unreachable':
+        return nodes.some((id) => there(id) || holdsSlots(topology, id));
       case 'failing':
         return nodes.some(there);
       case 'unknown-node':

@@ -5,14 +5,15 @@
  * it would lose the slots and delete the keys. So it drops its claims, joins, and takes the slots with a new epoch.
  * Source: Redis cluster.c verifyClusterConfigWithData, clusterUpdateSlotsConfigWith.
  */
+
 import { isAlone } from '../cluster/node-state.ts';
 import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
 import type { Adopt } from '../plan/steps/adopt.ts';
 import { nameOfRef } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { askNode } from '../survey/ask-node.ts';
 import { ownLineOf } from '../survey/cluster-nodes.ts';
-import { askLoadedNode } from './ask-loaded.ts';
 import { announceSlots } from './claims/announce.ts';
 import { takeSlots } from './claims/run.ts';
 import { join } from './join.ts';
@@ -20,7 +21,7 @@ import { join } from './join.ts';
 export async function adopt(step: Adopt, context: StepContext): Promise<'done' | 'already'> {
   const { node, slots, members } = step;
   const client = context.pool.at(node);
-  const view = await askLoadedNode(context, node);
+  const view = await askNode(context.pool, node);
   const own = ownLineOf(view.lines);
   if (own?.id !== node.id) throw new TribError('unsafe', `Another node answers at ${nameOfRef(node)} now.`);
   // Unlike CLUSTER RESET, this keeps the data of a replica.
@@ -36,11 +37,11 @@ export async function adopt(step: Adopt, context: StepContext): Promise<'done' |
 
 /** The new epoch must exceed that of the former master, which the node may never hear of. */
 async function untilEpochIsKnown({ node, members }: Adopt, context: StepContext): Promise<void> {
-  const views = await Promise.all(members.map((member) => askLoadedNode(context, member)));
+  const views = await Promise.all(members.map((member) => askNode(context.pool, member)));
   const epoch = Math.max(0, ...views.map(({ currentEpoch }) => currentEpoch));
   const giveUp = () =>
     new TribError('timeout', `${nameOfRef(node)} has not learned the current epoch of the cluster.`);
   await waitFor(context, giveUp, async () =>
-    (await askLoadedNode(context, node)).currentEpoch >= epoch ? undefined : epoch,
+    (await askNode(context.pool, node)).currentEpoch >= epoch ? undefined : epoch,
   );
 }

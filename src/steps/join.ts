@@ -11,7 +11,7 @@ import type { NodeRef } from '../plan/plan.ts';
 import type { Join } from '../plan/steps/join.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
-import { introduce } from './meet/run.ts';
+import { sendMeets } from './meet/run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
 const repeatAfterMs = 1000;
@@ -52,7 +52,7 @@ export async function join(step: Join, context: StepContext): Promise<'done' | '
     if (elapsedMs >= nextMeetMs) {
       nextMeetMs = elapsedMs + repeatAfterMs;
       const unknown = missing.filter((link) => link.unknown);
-      await introduce(
+      await sendMeets(
         unknown.map(({ member }) => [step.node, member] as const),
         context,
       );

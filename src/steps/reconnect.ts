@@ -17,7 +17,7 @@ import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
-import { introduce } from './meet/run.ts';
+import { sendMeets } from './meet/run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
 const repeatAfterMs = 1000;
@@ -76,7 +76,7 @@ async function connectAll(
     stillWaiting(context, reason, apart.flat().length);
     if (elapsedMs >= nextMeetMs) {
       nextMeetMs = elapsedMs + repeatAfterMs;
-      await introduce(
+      await sendMeets(
         nodes.flatMap((node, at) =>
           (apart[at] ?? [])
             .filter(({ id }) => !hasLink(views[at], id))

@@ -1,16 +1,17 @@
 /** Makes a node a replica with CLUSTER REPLICATE, and retries while the node does not know the master yet. */
+
 import { ReplyError, refusal } from '../client/command.ts';
 import { type StepContext, waitFor } from '../context/context.ts';
 import type { Replicate } from '../plan/plan.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
-import { askLoadedNode } from './ask-loaded.ts';
+import { askNode } from '../survey/ask-node.ts';
 import { untilTrimmed } from './move-slots/atomic-tasks.ts';
 
 export async function replicate(
   { node, master }: Replicate,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const view = await askLoadedNode(context, node);
+  const view = await askNode(context.pool, node);
   const masterId = view.lines.find(({ id }) => id === node.id)?.masterId;
   if (masterId === master.id) return 'already';
   // A master must be empty, and Redis deletes the keys of an atomic migration after it has ended.

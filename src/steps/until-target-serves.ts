@@ -1,6 +1,6 @@
 /** Waits for masters before they receive slots, and after they have received keys. */
 
-import { ConnectionLost } from '../client/command.ts';
+import { isTemporary } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { advice } from '../core/advice.ts';
@@ -33,5 +33,5 @@ export async function untilTargetServes(
 export async function untilReplicated(context: StepContext): Promise<void> {
   const results = await Promise.allSettled(context.guards.all.map((guard) => guard.settle(context)));
   for (const result of results)
-    if (result.status === 'rejected' && !(result.reason instanceof ConnectionLost)) throw result.reason;
+    if (result.status === 'rejected' && !isTemporary(result.reason)) throw result.reason;
 }

@@ -1,9 +1,12 @@
 /** Queries the view and the state of one node. Only reads. */
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../client/command.ts';
+
+import { type Command, isTemporary, NotNow, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
+import { isWaitedFor } from '../client/waiting.ts';
 import { isFailing } from '../cluster/merge.ts';
+import { syncingReplicas } from '../cluster/refused-writes.ts';
 import type { NodeView, Replication } from '../cluster/topology.ts';
 import { messageOf, TribError } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
@@ -19,7 +22,6 @@ import {
   isBundledNode,
   isClusterDisabledError,
   isSentinelInfo,
-  isUnavailable,
   type ServerVersion,
   versionOf,
   versionText,
@@ -27,7 +29,7 @@ import {
 import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
-import { failedSecondsIn, loadedPercentIn, NodeRefuses, notClustered, refusalIn } from './outage.ts';
+import { failedSecondsIn, loadedPercentIn, notClustered } from './outage.ts';
 import { settingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 
 export interface AskOptions {
@@ -35,6 +37,8 @@ export interface AskOptions {
   readonly settings?: boolean;
   /** Reply timeout of a node; by default that of the pool. */
   readonly timeoutMs?: number;
+  /** As for a request. Discovery gives a replica that loads its data `replicaWaitMs` at most. */
+  readonly waitMs?: number | undefined;
   /** The caller needs neither the state nor the epoch, so the user may lack CLUSTER INFO. */
   readonly onlyMembers?: boolean;
   /** Server version that determines how migrations are listed. */
@@ -61,6 +65,9 @@ const questions: readonly Command[] = [
   ['INFO', 'persistence'],
 ];
 
+/** Most changes do not need a replica, and it may load for minutes. */
+const replicaWaitMs = 5000;
+
 /** The default sections of INFO include those above. */
 const questionsWithSettings: readonly Command[] = [...questions.slice(0, 2), ['INFO']];
 
@@ -74,10 +81,9 @@ export async function tryAskNodes(
   parser = new NodesParser(),
 ): Promise<readonly NodeView[] | string> {
   try {
-    return await Promise.all(nodes.map((node) => askNode(pool, node, { parser })));
+    return await Promise.all(nodes.map((node) => askNode(pool, node, { parser, waitMs: 0 })));
   } catch (error) {
-    const isTemporary = error instanceof ConnectionLost || isUnavailable(messageOf(error));
-    if (!isTemporary) throw error;
+    if (!isTemporary(error)) throw error;
     return messageOf(error).replace(/\.$/, '');
   }
 }
@@ -99,16 +105,25 @@ export async function findNodeAt(
   return view;
 }
 
-async function askView(
+async function askWaiting(
   client: NodeClient,
-  { settings = false, timeoutMs, onlyMembers, migrationsOf, parser = new NodesParser() }: AskOptions,
-): Promise<NodeView> {
+  asked: readonly Command[],
+  { timeoutMs, waitMs = timeoutMs }: AskOptions,
+): Promise<Reply[]> {
+  const bound = timeoutMs === undefined ? {} : { timeoutMs };
+  const ask = (forMs?: number) => client.pipeline(asked, { repeatable: true, ...bound, waitMs: forMs });
+  const answers = await ask(Math.min(waitMs ?? replicaWaitMs, replicaWaitMs));
+  if (!answers.some(isWaitedFor) || (waitMs !== undefined && waitMs <= replicaWaitMs)) return answers;
+  return client.id === '' && /^role:slave/m.test(answers.join('\n')) ? answers : ask(waitMs);
+}
+
+async function askView(client: NodeClient, options: AskOptions): Promise<NodeView> {
+  const { settings = false, onlyMembers, migrationsOf, parser = new NodesParser() } = options;
   const { address } = client;
   const forMigrations = migrationQuestions(migrationsOf);
   const basics = settings ? questionsWithSettings : questions;
   const asked = [...basics, ...forMigrations, ...(settings ? [...settingsQuestions, usersQuestion] : [])];
-  const bound = timeoutMs === undefined ? {} : { timeoutMs };
-  const answers = await client.pipeline(asked, { repeatable: true, ...bound });
+  const answers = await askWaiting(client, asked, options);
   const info = parseInfo(answers.slice(2, basics.length).filter(Buffer.isBuffer).join('\n'));
   client.noteRunId(info.get('run_id'));
   if (answers[0] instanceof ReplyError) {
@@ -162,6 +177,7 @@ export function replicationIn(info: InfoFields): Replication {
   return {
     offset: infoNumber(info, info.has('master_link_status') ? 'slave_repl_offset' : 'master_repl_offset'),
     syncing: info.get('master_sync_in_progress') === '1',
+    ...(syncingReplicas(info) > 0 && { isCopying: true }),
     silentSeconds: infoNumber(info, 'master_last_io_seconds_ago'),
     id: info.get('master_replid'),
     former: formerId === undefined || fork < 0 ? undefined : { id: formerId, offset: fork - 1 },
@@ -181,8 +197,7 @@ const noBytes = Buffer.alloc(0);
 function bytesOf(address: Address, command: Command, reply: Reply | undefined, info: InfoFields): Buffer {
   if (!(reply instanceof ReplyError)) return Buffer.isBuffer(reply) ? reply : noBytes;
   const error = refusal(address, command, reply);
-  const state = refusalIn(reply.message);
-  if (state === undefined) throw error;
+  if (reply.state === undefined) throw error;
   const hint = 'The node is running. Try again later, or name another node of the cluster.';
-  throw new NodeRefuses(state, error.message, { hint, loadedPercent: loadedPercentIn(info) });
+  throw new NotNow(error.message, { hint, cause: reply, loadedPercent: loadedPercentIn(info) });
 }

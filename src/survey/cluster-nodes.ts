@@ -4,9 +4,9 @@ import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 
 export const clusterNodes = ['CLUSTER', 'NODES'] as const;
 
-/** Throws a TribError. */
-export async function fetchNodes(client: NodeClient): Promise<NodeLine[]> {
-  return parseNodes(String(await client.callOrFail(clusterNodes, { repeatable: true })));
+/** `waitMs`: as for a request. Throws a TribError. */
+export async function fetchNodes(client: NodeClient, waitMs?: number): Promise<NodeLine[]> {
+  return parseNodes(String(await client.callOrFail(clusterNodes, { repeatable: true, waitMs })));
 }
 
 /** The line of the queried node. */

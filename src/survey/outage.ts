@@ -1,57 +1,32 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
 
-import { ifFailed, ReplyError } from '../client/command.ts';
+import { ifFailed, NotNow, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
 import { stateOf } from '../cluster/node-state.ts';
-import { type ClusterNode, lineIn, type Refusal, type Silence, type Topology } from '../cluster/topology.ts';
+import { type ClusterNode, lineIn, type Silence, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
-import { messageOf, TribError, type TribErrorOptions } from '../core/errors.ts';
+import { messageOf, TribError } from '../core/errors.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { NodesTextError, parseNodes } from '../protocol/text/nodes.ts';
-import {
-  isBusy,
-  isLoading,
-  isMaxClients,
-  isUnavailable,
-  sentinelHostsIn,
-} from '../protocol/text/server-replies.ts';
+import { isMaxClients, sentinelHostsIn } from '../protocol/text/server-replies.ts';
 import { fetchNodes } from './cluster-nodes.ts';
 import { countKeys } from './slot-keys.ts';
 
-/** A node runs, but does not tell its view. */
-export class NodeRefuses extends TribError {
-  readonly refusal: Refusal;
-  readonly loadedPercent: number | undefined;
-
-  constructor(
-    refusal: Refusal,
-    message: string,
-    options: TribErrorOptions & { readonly loadedPercent?: number | undefined } = {},
-  ) {
-    super('failed', message, options);
-    this.refusal = refusal;
-    this.loadedPercent = options.loadedPercent;
-  }
-}
-
-/** The state that a server's error reply shows, if any. */
-export function refusalIn(reply: string): Refusal | undefined {
-  if (isLoading(reply)) return 'loading';
-  if (isBusy(reply)) return 'busy';
-  return isUnavailable(reply) ? 'stale' : undefined;
-}
+/** A server runs without cluster mode. */
+export class NotClustered extends TribError {}
 
 /** What the failure of a query tells about a node. Rethrows a bug of trib, which must not pass for a dead node. */
 export function silenceOf(address: Address, error: unknown): Silence {
   if (!(error instanceof TribError || error instanceof ReplyError || error instanceof NodesTextError))
     throw error;
   const reason = messageOf(error);
-  if (error instanceof NodeRefuses)
-    return { address, reason, refusal: error.refusal, loadedPercent: error.loadedPercent };
+  if (error instanceof NotClustered) return { address, reason, refusal: 'not-clustered' };
+  if (error instanceof NotNow && error.state !== undefined)
+    return { address, reason, refusal: error.state, loadedPercent: error.loadedPercent };
   if (error instanceof TribError && error.code === 'auth') return { address, reason, refusal: 'denied' };
   // The server's last words are part of the error of a lost connection.
   return isMaxClients(reason) ? { address, reason, refusal: 'max-clients' } : { address, reason };
@@ -78,11 +53,11 @@ export function failedSecondsIn(nodes: Buffer, info: InfoFields): Map<string, nu
 }
 
 /** The error for a server without cluster mode. Sentinels show among the clients of the servers that they watch. */
-export async function notClustered(client: NodeClient): Promise<NodeRefuses> {
+export async function notClustered(client: NodeClient): Promise<NotClustered> {
   const clients = await client.call(['CLIENT', 'LIST']).catch(ifFailed(''));
   const hosts = sentinelHostsIn(String(clients));
-  return new NodeRefuses(
-    'not-clustered',
+  return new NotClustered(
+    'failed',
     `[ERR] Node ${formatAddress(client.address)} is not configured as a cluster node.`,
     {
       hint:

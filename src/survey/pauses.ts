@@ -3,7 +3,7 @@
  * PFCOUNT of a key that does not exist: a read, but one that a pause holds because it may be replicated. Only reads.
  * Source: Redis 7.0 server.c processCommand.
  */
-import { ReplyError } from '../client/command.ts';
+import { isTemporary, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isUp } from '../cluster/node-state.ts';
@@ -13,7 +13,6 @@ import { TribError } from '../core/errors.ts';
 import { keySlot } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
-import { isPassingFailure } from './sentinels.ts';
 
 /** Failovers and slot migrations pause a master for less than this. */
 const briefMs = 1200;
@@ -57,7 +56,7 @@ export async function askPause(
     return isHeld ? {} : undefined;
   } catch (error) {
     // It has failed since it answered.
-    if (isPassingFailure(error)) return undefined;
+    if (isTemporary(error)) return undefined;
     throw error;
   }
 }

@@ -1,13 +1,6 @@
 /** Surveys a group: queries all Sentinels, then all masters and replicas that they list. Only reads. */
 
-import {
-  type Command,
-  ConnectionLost,
-  ifFailed,
-  type Reply,
-  ReplyError,
-  refusal,
-} from '../client/command.ts';
+import { type Command, ifFailed, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -24,7 +17,7 @@ import {
   instanceNumber,
   parseInstances,
 } from '../protocol/text/sentinel.ts';
-import { isLoading, isSentinelInfo, versionOf, versionText } from '../protocol/text/server-replies.ts';
+import { isSentinelInfo, versionOf, versionText } from '../protocol/text/server-replies.ts';
 import {
   type Group,
   groupOf,
@@ -375,7 +368,7 @@ async function askView(
     linkUp: isMaster ? undefined : info.get('master_link_status') === 'up',
     linkDownSeconds: downSeconds,
     syncing,
-    loading: ping instanceof ReplyError && isLoading(ping.message),
+    loading: ping instanceof ReplyError && ping.state === 'loading',
     offset,
     replicationId: id,
     former: former && { replicationId: former.id, endOffset: former.offset + 1 },
@@ -391,9 +384,4 @@ async function askView(
 function textOf(address: Address, command: Command, reply: Reply): string {
   if (reply instanceof ReplyError) throw refusal(address, command, reply);
   return Buffer.isBuffer(reply) ? reply.toString() : '';
-}
-
-/** True for failures that may pass while servers start or fail over. */
-export function isPassingFailure(error: unknown): error is TribError {
-  return error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout');
 }

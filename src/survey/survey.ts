@@ -1,6 +1,6 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
-import { ifFailed } from '../client/command.ts';
+import { ifFailed, isTemporary } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/clones.ts';
@@ -17,10 +17,9 @@ import { type ServerVersion, versionFrom } from '../protocol/text/server-replies
 import { notTogether, OnlyBalancer, SharedAddress } from './addresses.ts';
 import { type AskOptions, findNodeAt, IsSentinel } from './ask-node.ts';
 import { askMigrations } from './migrations.ts';
-import { NodeRefuses, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
-import { isPassingFailure } from './sentinels.ts';
+import { NotClustered, silenceOf, withKeysBySlot, withLastingLinks } from './outage.ts';
 
-export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'onlyMembers'> {
+export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs' | 'waitMs' | 'onlyMembers'> {
   /** Also query atomic slot migrations, if the seed's version supports them. */
   readonly migrations?: boolean;
   /** Report nodes other than the seed that refuse the login, instead of throwing. */
@@ -53,7 +52,8 @@ export async function survey(
   seeds: readonly Address[],
   options: SurveyOptions = {},
 ): Promise<Topology> {
-  const forSeed = { timeoutMs: surveyTimeoutMs, parser: new NodesParser(), ...options };
+  const waitMs = options.timeoutMs ?? Number.POSITIVE_INFINITY;
+  const forSeed = { timeoutMs: surveyTimeoutMs, waitMs, parser: new NodesParser(), ...options };
   const first = await askFirst(pool, seeds, forSeed);
   const migrationsOf = options.migrations ? migrationVersion(first) : undefined;
   const isFirstShared = pool.directory.isShared(first.address);
@@ -161,11 +161,8 @@ async function askFirst(pool: ClientPool, seeds: readonly Address[], options: Op
       lone ??= view;
     } catch (error) {
       // Errors of a single seed, and of one that answers unexpectedly, are reported unchanged.
-      const isTemporary =
-        isPassingFailure(error) ||
-        (error instanceof NodeRefuses &&
-          (error.refusal !== 'not-clustered' || pool.directory.clusterAt(seed) !== undefined));
-      if (lone === undefined && (!isTemporary || seeds.length === 1)) throw error;
+      const hasLeft = error instanceof NotClustered && pool.directory.clusterAt(seed) !== undefined;
+      if (lone === undefined && (!(isTemporary(error) || hasLeft) || seeds.length === 1)) throw error;
       failures.push(messageOf(error));
     }
   }

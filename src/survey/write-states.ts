@@ -1,12 +1,12 @@
 /** Queries whether the masters of a group of Sentinels accept writes, and their replicas apply them. Only reads. */
 
-import { ifFailed } from '../client/command.ts';
+import { ifFailed, isTemporary } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { growing, poll } from '../core/poll.ts';
 import { parseInfo } from '../protocol/text/info.ts';
 import type { Group, Server, WatchedMaster } from '../sentinel/group.ts';
 import { askPause } from './pauses.ts';
-import { askServer, isPassingFailure } from './sentinels.ts';
+import { askServer } from './sentinels.ts';
 
 /** A replica that works gets the last writes within this time. */
 export const catchUpMs = 1500;
@@ -24,7 +24,7 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
       return { ...watched, master: { ...master, view }, replicas };
     } catch (error) {
       // It has failed since it answered.
-      if (isPassingFailure(error)) return watched;
+      if (isTemporary(error)) return watched;
       throw error;
     }
   };

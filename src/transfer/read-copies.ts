@@ -44,7 +44,7 @@ export async function readCopies(
   const serverClock = await clockOf(client, info, clock);
   const payloads = await ask('DUMP');
   const absolute = versionOf(info).major >= 7 ? await ask('PEXPIRETIME') : undefined;
-  const isAbsolute = absolute !== undefined && !absolute.some(isUnavailable);
+  const isAbsolute = absolute !== undefined && !absolute.some(isBarred);
   const times = isAbsolute ? absolute : await ask('PTTL');
   const startMs = isAbsolute ? 0 : serverClock.nowMs();
   const copies = keys.map((_, index): Copy | Unread => {
@@ -74,7 +74,7 @@ export async function readCopies(
   return { copies, serverClock };
 }
 
-function isUnavailable(reply: Reply): boolean {
+function isBarred(reply: Reply): boolean {
   return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }
 
@@ -88,7 +88,7 @@ export async function askAbout(
   const replies = await client.pipeline(commands, { repeatable: true });
   if (!asking) return replies;
   // Without ASKING the node would redirect, as if it did not have the key.
-  const denied = replies.find((reply, index) => index % 2 === 0 && isUnavailable(reply));
+  const denied = replies.find((reply, index) => index % 2 === 0 && isBarred(reply));
   if (denied instanceof ReplyError) throw refusal(client.address, ['ASKING'], denied);
   return replies.filter((_, index) => index % 2 === 1);
 }

@@ -7,12 +7,7 @@ import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import {
-  isNotMasterError,
-  isNotReplicated,
-  isUnavailable,
-  replicatesSetSlot,
-} from '../protocol/text/server-replies.ts';
+import { isNotMasterError, isNotReplicated, replicatesSetSlot } from '../protocol/text/server-replies.ts';
 
 type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
 
@@ -51,7 +46,7 @@ export async function sendAtomically(
   if (allowed === undefined) {
     const replies = await client.pipeline([['MULTI'], ['EXEC'], heldByPause], { repeatable: true });
     const [, transacts = true, publishes] = replies.map(
-      (reply) => !(reply instanceof ReplyError) || isUnavailable(reply.message),
+      (reply) => !(reply instanceof ReplyError) || reply.isPassing,
     );
     allowed = { transacts, guard: publishes ? [heldByPause] : [] };
     rights.set(client, allowed);
@@ -137,8 +132,6 @@ export async function takeUnclaimed(
   target: NodeClient,
   slots: readonly number[],
 ): Promise<void> {
-  await sendAll(target, [
-    ...setSlots(slots, 'IMPORTING', step.source.id),
-    ...setSlots(slots, 'NODE', step.target.id),
-  ]);
+  await sendAll(target, setSlots(slots, 'IMPORTING', step.source.id));
+  await sendAll(target, setSlots(slots, 'NODE', step.target.id));
 }

@@ -5,7 +5,7 @@
 
 import type { Finding, FindingKind } from '../../cluster/finding.ts';
 import { describeRemedy } from '../../cluster/remedy.ts';
-import { inOrder, nameOfNode, type Topology } from '../../cluster/topology.ts';
+import { inOrder, nameOfNode, namesOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { OpenSlot } from '../../protocol/text/nodes.ts';
@@ -25,14 +25,20 @@ export function checkLines(topology: Topology, findings: readonly Finding[], sho
     '>>> Check for open slots...',
     ...openSlotLines(topology),
     '>>> Check slots coverage...',
-    has('uncovered-slots')
-      ? `[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.`
-      : `[OK] All ${SLOT_COUNT} slots covered.`,
+    coverageLine(topology, has('uncovered-slots')),
     // Open slots have lines of their own.
     ...findings
       .filter(({ kind }) => kind !== 'open-slots')
       .map(({ severity, message }) => labelled(severity, message)),
   ];
+}
+
+function coverageLine(topology: Topology, hasUncovered: boolean): string {
+  if (hasUncovered) return `[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.`;
+  const unasked = slotHolders(topology).filter(({ view }) => view === undefined);
+  return unasked.length === 0
+    ? `[OK] All ${SLOT_COUNT} slots covered.`
+    : `[WARNING] Every slot has a master, but ${namesOf(unasked)} could not be asked.`;
 }
 
 /** The remedies of errors and warnings, in the order in which to act. Each command has a line of its own. */

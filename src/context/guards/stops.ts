@@ -1,5 +1,6 @@
 /** Defines the errors with which trib stops sending keys to a master that still answers. */
 
+import { GaveUp } from '../../client/command.ts';
 import type { Memory } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
@@ -7,7 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { SpotCheck } from './spot-check.ts';
 
-export class ReplicasBehind extends TribError {
+export class ReplicasBehind extends GaveUp {
   constructor(target: Address, replicas: readonly Address[], waitedMs: number) {
     const names = replicas.map(formatAddress).join(', ');
     super(

@@ -9,7 +9,7 @@ import type { ClientPool } from '../../client/pool.ts';
 import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { within } from '../../core/clock.ts';
-import { messageOf, type TribError } from '../../core/errors.ts';
+import type { TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
 import type { Random } from '../../core/random.ts';
 import { defaultReplicaTimeoutMs, type SafetyOptions } from '../../plan/plan.ts';
@@ -167,7 +167,7 @@ export class TargetGuard {
     await this.#until(caller, () => !this.#isMaster || !this.#pending.includes(mark));
   }
 
-  /** Queries the master and its replicas, unless that is under way. Throws a ConnectionLost. */
+  /** Queries the master and its replicas, unless that is under way. Throws a TribError. */
   check(): Promise<void> {
     this.#checking ??= this.#check().finally(() => {
       this.#checking = undefined;
@@ -245,13 +245,7 @@ export class TargetGuard {
   async #askMaster(): Promise<InfoFields> {
     const questions = ['memory', 'stats', 'replication'].map((section) => ['INFO', section]);
     const lists = this.#nowMs - this.#listedMs > listReplicasEveryMs;
-    const replies = await this.#pool
-      .at(this)
-      .callAllOrFail(lists ? [...questions, clusterNodes] : questions)
-      .catch((cause: unknown) => {
-        // Steps treat a master that is busy or loading like one that is restarting: they try again.
-        throw new ConnectionLost(messageOf(cause), { cause });
-      });
+    const replies = await this.#pool.at(this).callAllOrFail(lists ? [...questions, clusterNodes] : questions);
     if (lists) {
       const lines = parseNodes(String(replies.pop()));
       this.#listedMs = this.#nowMs;

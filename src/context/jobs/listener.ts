@@ -2,12 +2,11 @@
  * Announces a running job to its cluster: subscribes to a Pub/Sub channel on every master and answers questions
  * there. Runs in the background and never fails. If the user may not access the channel, the job stays unannounced.
  */
-import { ifFailed } from '../../client/command.ts';
+import { ifFailed, isTemporary } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { Subscription } from '../../client/subscription.ts';
 import type { Clock, Timer } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
 import { type Answer, encodeAnswer, jobsChannel, parseQuestion, type Question } from './messages.ts';
 
 const timeoutMs = 5000;
@@ -58,9 +57,7 @@ export class JobListener {
       if (this.#closed) subscription.close();
     } catch (error) {
       // Other errors, such as a missing permission, are permanent.
-      const isTemporary =
-        error instanceof TribError && (error.code === 'connect' || error.code === 'timeout');
-      if (isTemporary) this.#listenLater(node);
+      if (isTemporary(error)) this.#listenLater(node);
     }
   }
 

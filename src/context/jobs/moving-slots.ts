@@ -2,7 +2,7 @@
  * Distinguishes open slots that are being moved from those that an interrupted move left behind. trib jobs report
  * their slots; for other tools the slots are observed briefly. Changes nothing.
  */
-import { ConnectionLost } from '../../client/command.ts';
+import { isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type OpenSlots, openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
@@ -66,7 +66,7 @@ function described(
 
 /** A node may fail while slots move; then they do not move any more. */
 function noneIfUnreachable(error: unknown): number[] {
-  if (error instanceof ConnectionLost) return [];
+  if (isTemporary(error)) return [];
   throw error;
 }
 

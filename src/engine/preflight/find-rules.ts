@@ -1,5 +1,5 @@
 /** Finds the compaction rules of the time series that a plan carries. Scans only sources that have the module. */
-import { ConnectionLost } from '../../client/command.ts';
+import { isTemporary } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { getOrAdd } from '../../core/collections.ts';
@@ -75,7 +75,7 @@ async function scan(server: NodeClient, { info }: Server, imports: boolean): Pro
     // A cluster that is down refuses TS.INFO, but must be repairable.
     return {
       rules,
-      unread: { reason: error.message, losesRules: hasSeries && !(error instanceof ConnectionLost) },
+      unread: { reason: error.message, losesRules: hasSeries && !isTemporary(error) },
     };
   }
 }

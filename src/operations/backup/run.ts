@@ -10,7 +10,7 @@ import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeRemedies } from '../../cluster/remedy.ts';
-import { nameOfNode, slotOwners, type Topology } from '../../cluster/topology.ts';
+import { nameOfNode, slotHolders, slotOwners, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type Finished, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
@@ -18,7 +18,7 @@ import { advice } from '../../core/advice.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { counted } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import {
   type BackupFile,
@@ -56,14 +56,14 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
   return withContext(options, async function* (context) {
     const { pool, clock, signal: interruption } = context;
     const createdAt = new Date(clock.nowMs()).toISOString();
-    const topology = await surveySettled(context, options.seeds, untilJoined());
+    const topology = await surveySettled(context, options.seeds);
     const findings = findProblems(topology);
     yield { type: 'checked', topology, findings };
     const losses = findings.filter(({ kind }) => kind === 'master-lost-data');
     if (losses.length > 0 && options.partial !== true) throw lostData(losses);
     for (const { message } of losses) yield warning(`${message} ${savesPoorerCopy}`);
     const { shards, missing } = await chooseSources(topology, pool, clock);
-    const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(findings)];
+    const reasons = [...missing.map(({ reason }) => `${reason}.`), ...whyNotWhole(topology)];
     if (reasons.length > 0 && options.partial !== true) throw notWhole(reasons);
     const finished = (outcome: Finished['outcome'], files: readonly BackupFile[]): Finished => ({
       type: 'finished',
@@ -81,7 +81,7 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
     try {
       const saving = shards.map((shard) => saveShard(shard, folder, { ...context, signal }));
       const files = await allOrStop(saving, () => stop.abort());
-      const after = surveySettled(context, [topology.seed, ...options.seeds], untilJoined());
+      const after = surveySettled(context, [topology.seed, ...options.seeds]);
       if (options.partial === true) yield* warnIfMoved(topology, after);
       else refuseMoved(topology, await after);
       const manifest: BackupManifest = {
@@ -110,14 +110,23 @@ export function backup(options: BackupOptions): AsyncGenerator<TribEvent, void> 
 }
 
 /** Reasons why the files of all masters would not contain all data. */
-function whyNotWhole(findings: readonly Finding[]): string[] {
+function whyNotWhole(topology: Topology): string[] {
   const kinds: readonly Finding['kind'][] = [
     'uncovered-slots',
     'open-slots',
     'multiple-owners',
     'disagreement',
   ];
-  return [...new Set(findings.filter(({ kind }) => kinds.includes(kind)).map(({ message }) => message))];
+  const holders = new Set(slotHolders(topology).map(({ id }) => id));
+  const matters = ({ kind, nodes }: Finding): boolean =>
+    kinds.includes(kind) || (kind === 'unreachable' && nodes.some((id) => holders.has(id)));
+  return [
+    ...new Set(
+      findProblems(topology)
+        .filter(matters)
+        .map(({ message }) => message),
+    ),
+  ];
 }
 
 function notWhole(reasons: readonly string[]): TribError {
@@ -180,7 +189,7 @@ async function saveShard(
 
 /** A key of a moving slot may have been missing on both masters when they were saved. */
 function refuseMoved(before: Topology, after: Topology): void {
-  const reasons = whyNotWhole(findProblems(after));
+  const reasons = whyNotWhole(after);
   if (reasons.length === 0 && ownership(after) === ownership(before)) return;
   throw new TribError('unsafe', `${ownersChanged} The backup was deleted.`, {
     hint: 'Try again when no slots move and no failover is in progress.',

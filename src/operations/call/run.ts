@@ -1,7 +1,7 @@
 /** Sends one command to every node and reports each reply. */
 
 import { isUtf8 } from 'node:buffer';
-import { type Command, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
@@ -11,9 +11,8 @@ import type { SeededOptions } from '../../context/options.ts';
 import { within } from '../../core/clock.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
-import { withContext } from '../../engine/with-context.ts';
+import { withContext, withoutWaiting } from '../../engine/with-context.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { isBusy } from '../../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { serversOf } from '../../sentinel/group.ts';
 import {
@@ -44,7 +43,7 @@ type Replied = TribEvent & { readonly type: 'replied' };
  * without surveying them first, so that a node that hangs does not delay the others.
  */
 export function call(options: CallOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool, clock, emit, elapsedMs }) {
+  return withContext(withoutWaiting(options), async function* ({ pool, clock, emit, elapsedMs }) {
     const wanted = await nodesToCall(pool, options);
     const replies = new Map<number, Replied>();
     let shown = 0;
@@ -117,13 +116,13 @@ async function ask(pool: ClientPool, callee: Callee, { command, timeoutMs }: Cal
   const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()));
   try {
     let reply = await sendProven().catch((error: unknown) => {
-      if (isBusy(messageOf(error))) return new ReplyError(messageOf(error));
+      if (error instanceof NotNow && error.cause instanceof ReplyError) return error.cause;
       throw error;
     });
     // A server cannot tell who it is while a script runs, and this command ends only a script that has written nothing.
     if (
       reply instanceof ReplyError &&
-      isBusy(reply.message) &&
+      reply.state === 'busy' &&
       /^(script|function),kill$/i.test(command.join())
     )
       reply = await send(pool.whoeverIsAt(address));

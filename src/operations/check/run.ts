@@ -10,7 +10,7 @@ import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import { movingSlots } from '../../context/jobs/moving-slots.ts';
 import type { SeededOptions } from '../../context/options.ts';
-import { withContext } from '../../engine/with-context.ts';
+import { withContext, withoutWaiting } from '../../engine/with-context.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
@@ -29,7 +29,7 @@ export interface CheckOptions extends SeededOptions {
 
 /** Ends with a "finished" event; `ok` if there are no errors. Throws a TribError if no seed answers. */
 export function check(options: CheckOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* (context) {
+  return withContext(withoutWaiting(options), async function* (context) {
     const topology = await unlessSentinel(survey(context.pool, options.seeds, checkedParts));
     if (topology === undefined) yield* checkGroup(context, options.seeds);
     else yield* checkTopology(context, topology, options);
@@ -77,7 +77,7 @@ function withStrays(found: readonly Finding[], topology: Topology, facts: SlotFa
 
 /** Surveys a cluster, or a group of Sentinels, without checking it. */
 export function surveyCluster(options: SurveyClusterOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool }) {
+  return withContext(withoutWaiting(options), async function* ({ pool }) {
     const topology = await unlessSentinel(survey(pool, options.seeds, { migrations: true }));
     yield topology === undefined
       ? { type: 'group-surveyed', group: await surveyGroup(pool, options.seeds) }

@@ -2,7 +2,6 @@
 
 import { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
-import { stateOf } from '../../cluster/node-state.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { replicasOf, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
@@ -11,16 +10,15 @@ import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { nodesInPlan } from '../../plan/assess.ts';
 import type { CreatePlan } from '../../plan/plan.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { askReplicaQuota } from '../../survey/replica-quota.ts';
-import { survey } from '../../survey/survey.ts';
 
 /** Reply timeout of an announced address. */
 const announcedTimeoutMs = 2000;
-const loadingTimeoutMs = 5000;
 
 /** Ends with a "finished" event. */
 export async function* runCreatePlan(
@@ -37,13 +35,7 @@ export async function* runCreatePlan(
   }
   // Nodes may announce addresses that trib cannot reach, such as behind NAT, so use the given ones.
   const given = nodesInPlan(plan).map(({ address }) => address);
-  // A new replica loads the empty snapshot of its master for a moment, which is no error.
-  const made = await poll(() => survey(context.pool, [plan.seed, ...given]), {
-    clock: context.clock,
-    timeoutMs: loadingTimeoutMs,
-    pauseMs: 20,
-    until: (now) => now.nodes.every((node) => stateOf(now, node) !== 'loading'),
-  });
+  const made = await surveySettled(context, [plan.seed, ...given]);
   if (plan.steps.some(({ kind }) => kind === 'activate-masters' || kind === 'wait-serving'))
     await untilWritable(made, context);
   const findings = findProblems(made);

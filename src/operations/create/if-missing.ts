@@ -12,7 +12,6 @@ import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { inTurn } from '../../engine/take-turns.ts';
-import { isOccupied } from '../../engine/wait-for-nodes.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
@@ -42,14 +41,8 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
   const { clock, pool, joinTimeoutMs } = context;
   for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
-    let obstacles: Obstacles | undefined;
-    try {
-      const { nodes } = await surveyEach(pool, wanted.addresses);
-      obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
-    } catch (error) {
-      if (!isOccupied(error)) throw error;
-      obstacles = { reasons: [error.message] };
-    }
+    const { nodes } = await surveyEach(pool, wanted.addresses);
+    const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
     if (obstacles === undefined) return;
     const [example = ''] = obstacles.reasons;
     if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);

@@ -1,6 +1,7 @@
 /** Finds out, for `trib del-node --if-exists`, whether a name that matches no member means that the node has left. */
 
 import { isIP } from 'node:net';
+import { isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { hasAddress, type NodeView, nodeById, type Topology } from '../../cluster/topology.ts';
@@ -39,6 +40,6 @@ export async function findForgotten(
 }
 
 function ignoreSilence(error: unknown): undefined {
-  if (error instanceof TribError && (error.code === 'connect' || error.code === 'timeout')) return undefined;
+  if (isTemporary(error)) return undefined;
   throw error;
 }

@@ -6,7 +6,7 @@ import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, describeFilter } from '../../core/key-filter.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
 import type { DeleteKeys } from '../../plan/steps/delete-keys.ts';
@@ -34,7 +34,7 @@ export function deleteKeys(options: DeleteKeysOptions): AsyncGenerator<TribEvent
       throw new TribError('usage', "Missing --match PATTERN. To choose among all keys, use --match '*'.");
     const moveOptions = { ...defaultMoveOptions, keysPerSecond };
     context.pace?.start({ ...moveOptions, maxLoadPercent });
-    const topology = await surveySettled(context, seeds, untilJoined());
+    const topology = await surveySettled(context, seeds);
     yield { type: 'surveyed', topology };
     const master = node === undefined ? undefined : await masterNamed(pool, topology, node);
     const chosen = { nodes: answeringNodes(topology).map(refTo), filter, inSlots: master?.slots };

@@ -13,7 +13,7 @@ export type ExportOptions = SeededOptions;
 /** Yields "exported". Ends with a "finished" event; `ok` unless `diff` would report a node. Throws a TribError. */
 export function exportLayout(options: ExportOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = await surveySettled(context, options.seeds, { loadingMs: 0 });
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'exported', layout: layoutOf(topology) };
     const warnings = topology.nodes.flatMap((node) => warningAbout(node, topology) ?? []);
     for (const message of warnings) yield warning(message);

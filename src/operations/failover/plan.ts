@@ -2,7 +2,9 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { isUp } from '../../cluster/node-state.ts';
+import { describeState, isUp } from '../../cluster/node-state.ts';
+import { copiesUnderWay } from '../../cluster/readiness.ts';
+import { seedsOf } from '../../cluster/remedy.ts';
 import { findSides, peersOf } from '../../cluster/sides.ts';
 import {
   allAgreeAboutSlots,
@@ -14,6 +16,7 @@ import {
   type Topology,
   viewsOf,
 } from '../../cluster/topology.ts';
+import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import { type PlainPlan, plainPlan, refTo, type Step } from '../../plan/plan.ts';
 import type { FailoverWay } from '../../plan/steps/failover.ts';
@@ -30,6 +33,11 @@ export function planFailover(topology: Topology, { replicaId, way }: FailoverReq
   if (replica === undefined)
     throw new TribError('usage', `${replicaId} is not the ID of a node of the cluster.`);
   const master = masterOf(topology, replica);
+  const [copying] = way === 'manual' ? copiesUnderWay(topology, [replica]) : [];
+  if (copying !== undefined)
+    throw new TribError('unsafe', `${copying}.`, {
+      hint: `Try again when it is in sync: ${advice`trib wait ${seedsOf(topology)} --for replicas`}`,
+    });
   if (replica.view === undefined)
     throw new TribError('unsafe', `${nameOfNode(replica)} does not answer, so it cannot be promoted.`);
   if (master.slotCount === 0) {
@@ -86,6 +94,14 @@ function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
 function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: ClusterNode): void {
   const hint =
     'To promote the replica without its master, add --force; to skip the vote of the other masters too, add --takeover. Writes that the replica has not received are lost.';
+  if (master.refusal === 'loading' || master.refusal === 'busy')
+    throw new TribError(
+      'unsafe',
+      `${nameOfNode(master)} ${describeState(topology, master)}, so it cannot hand over its slots now.`,
+      {
+        hint: explain(findProblems(topology)),
+      },
+    );
   if (master.view === undefined)
     throw new TribError(
       'unsafe',

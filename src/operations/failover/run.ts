@@ -1,10 +1,12 @@
 /** Promotes a replica, or those that a placement of the masters needs. */
 
+import { copiesUnderWay } from '../../cluster/readiness.ts';
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, note, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled } from '../../engine/settle.ts';
+import { outageWaitMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { nodeNamed, withNamedNode } from '../../survey/named-node.ts';
 import { unlessSentinel } from '../../survey/survey.ts';
@@ -27,14 +29,15 @@ export interface FailoverOptions extends SeededOptions {
  */
 export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    // A master that is loading may be the one to replace.
-    const topology = await unlessSentinel(surveySettled(context, options.seeds, { loadingMs: 0 }));
-    if (topology === undefined) {
+    // A master that is loading or busy may be the one to replace.
+    const first = await unlessSentinel(surveySettled(context, options.seeds, { loadingMs: outageWaitMs }));
+    if (first === undefined) {
       yield* failoverGroup(options.ofGroup?.() ?? { force: false }, options.seeds, context);
       return;
     }
-    yield { type: 'surveyed', topology };
-    const asked = await options.request(topology);
+    yield { type: 'surveyed', topology: first };
+    const asked = await options.request(first);
+    const topology = await untilHandoverPossible(first, asked, context);
     if (!('replicaId' in asked)) {
       yield yield* runPlan(yield* planPlacement(topology, asked, context.pool), topology, context);
       return;
@@ -49,4 +52,24 @@ export function failover(options: FailoverOptions): AsyncGenerator<TribEvent, vo
     const present = await withNamedNode(context.pool, topology, replica);
     yield yield* runPlan(planFailover(present, request), present, context);
   });
+}
+
+/** A manual failover needs a master that answers and a replica that has its data. */
+async function untilHandoverPossible(
+  topology: Topology,
+  request: FailoverRequest | PlacementRequest,
+  context: Context & FailoverOptions,
+): Promise<Topology> {
+  if ('way' in request && request.way !== 'manual') return topology;
+  const id =
+    'replicaId' in request ? (await nodeNamed(context.pool, topology, request.replicaId)).id : undefined;
+  const whyUnsettled = (now: Topology, elapsedMs: number): string[] =>
+    copiesUnderWay(
+      now,
+      now.nodes.filter((node) => id === undefined || node.id === id),
+      elapsedMs,
+    );
+  const isPutOff = topology.nodes.some(({ refusal }) => refusal === 'loading' || refusal === 'busy');
+  const mustWait = isPutOff || whyUnsettled(topology, 0).length > 0;
+  return mustWait ? surveySettled(context, context.seeds, { whyUnsettled }) : topology;
 }

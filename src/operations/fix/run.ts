@@ -24,6 +24,7 @@ import type { SeededOptions } from '../../context/options.ts';
 import { advice } from '../../core/advice.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { runPlan } from '../../engine/run-plan.ts';
+import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
 import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
@@ -123,7 +124,10 @@ class Repair {
   /** Asks the nodes of the first round too, which the others may have forgotten since. */
   #survey(): Promise<Topology> {
     const known = this.#approved?.nodes.filter(isUp).map(({ address }) => address) ?? [];
-    return survey(this.#context.pool, [...this.#context.seeds, ...known], { migrations: true });
+    return survey(this.#context.pool, [...this.#context.seeds, ...known], {
+      migrations: true,
+      waitMs: outageWaitMs,
+    });
   }
 
   async #diagnose(): Promise<Diagnosis> {

@@ -8,7 +8,7 @@ import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { normalSelection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions } from '../../plan/plan.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -40,7 +40,7 @@ export function importKeys(options: ImportOptions): AsyncGenerator<TribEvent, vo
     const { fromDb } = options;
     normalSelection({ fromDb });
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = await surveySettled(context, options.seeds, untilJoined());
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const sources = poolOfSource(context.pool, options);
     let source: Peer;

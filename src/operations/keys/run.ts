@@ -4,7 +4,7 @@ import { finishedWithoutMoves, type TribEvent, warning } from '../../context/eve
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { checkedFilter, type KeyFilter } from '../../core/key-filter.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { KeyReport } from '../../plan/key-reports.ts';
 import { defaultMoveOptions } from '../../plan/plan.ts';
@@ -45,9 +45,7 @@ export function keys(options: KeysOptions): AsyncGenerator<TribEvent, void> {
     refuseWrongReport(context);
     context.pace?.start({ ...defaultMoveOptions, maxLoadPercent });
     const master =
-      node === undefined
-        ? undefined
-        : await masterNamed(pool, await surveySettled(context, seeds, untilJoined()), node);
+      node === undefined ? undefined : await masterNamed(pool, await surveySettled(context, seeds), node);
     const data = await openDataSet(seeds, context, forReading(context.pool));
     try {
       await requireDatabase(data, filter);

@@ -7,7 +7,7 @@ import { note, type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { slotsAboveShare } from '../../plan/hot-slots.ts';
 import type { SlotLoads } from '../../plan/pick-slots.ts';
@@ -32,7 +32,7 @@ const maxSlotsNamed = 5;
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     // Include a master that was added a moment ago.
-    const topology = await surveySettled(context, options.seeds, untilJoined(options.joinTimeoutMs));
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const asked = await withIds(await options.request(topology), topology, context);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));

@@ -1,5 +1,6 @@
 /** Restarts all nodes of a cluster, one at a time. */
 
+import { copiesUnderWay } from '../../cluster/readiness.ts';
 import { dataLossOf, downtimeOf, whyUnsteady } from '../../cluster/restart-risks.ts';
 import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
@@ -22,8 +23,6 @@ export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void
   return withContext(options, async function* (context) {
     const topology = await surveySettled(context, options.seeds, {
       whyUnsettled,
-      timeoutMs: options.joinTimeoutMs,
-      loadingMs: 0,
       parts: { settings: true, migrations: true },
     });
     yield { type: 'surveyed', topology };
@@ -38,10 +37,12 @@ export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void
 }
 
 /** Waits for the replicas of a new cluster to connect and for new roles to propagate, but not for a repair. */
-function whyUnsettled(topology: Topology): string[] {
+function whyUnsettled(topology: Topology, elapsedMs: number): string[] {
   const needsRepair = topology.nodes.some(
     ({ view, migrating }) => view === undefined || migrating.length > 0,
   );
-  const reason = whyUnsteady(topology);
-  return reason === undefined || needsRepair ? [] : [reason];
+  if (needsRepair) return [];
+  return elapsedMs < 10_000
+    ? [whyUnsteady(topology) ?? []].flat()
+    : copiesUnderWay(topology, topology.nodes, elapsedMs);
 }

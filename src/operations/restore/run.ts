@@ -10,7 +10,7 @@ import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import type { Selection } from '../../core/selection.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import type { FoundFile } from '../../plan/steps/restore-files.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
@@ -48,7 +48,7 @@ export function restore(options: RestoreOptions): AsyncGenerator<TribEvent, void
     const choice = new Choice(options);
     const listing = await listFiles(options.dir, partial);
     // Slots may be moving, as long as the nodes come to agree.
-    const topology = await surveySettled(context, options.seeds, untilJoined());
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     // planRestore refuses a cluster with an unreachable master.
     const masters = slotHolders(topology).filter(({ view }) => view !== undefined);

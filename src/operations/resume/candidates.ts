@@ -16,8 +16,10 @@ import { changePace } from '../pace/run.ts';
 
 /** A plan compared with the current cluster. */
 export interface Candidate extends Unfinished {
-  /** Undefined if the cluster does not answer. */
+  /** Undefined if the cluster could not be asked. */
   readonly left: Left | undefined;
+  /** Why not: a sentence. */
+  readonly failure?: string;
   /** True if slots outside the plan have changed owners since it was started. */
   readonly hasChanged: boolean;
 }
@@ -75,9 +77,12 @@ export async function besideTheirClusters(
       const nodes = nodesInPlan(entry.plan);
       const topology = await accessFor(entry.plan)
         .then((access) => topologyOf(access.cluster.profile?.addresses ?? addressesIn(entry.plan), access))
-        .catch(ifFailed(undefined));
-      const isSame = topology?.nodes.some(({ id }) => nodes.some((node) => node.id === id)) === true;
-      return beside(entry, isSame ? topology : undefined);
+        .catch((error: unknown) => (error instanceof TribError ? error.message : Promise.reject(error)));
+      const isSame =
+        typeof topology === 'object' && topology.nodes.some(({ id }) => nodes.some((node) => node.id === id));
+      if (isSame) return beside(entry, topology);
+      const other = `Another cluster answers at ${formatAddress(entry.plan.seed)}.`;
+      return { ...beside(entry, undefined), failure: typeof topology === 'string' ? topology : other };
     }),
   );
 }

@@ -186,7 +186,8 @@ function describe(candidate: Candidate): string {
   const [deletion] = stepsOf(plan.steps, 'delete-keys');
   if (deletion)
     return `${nameOf(candidate)}: ${describeStep(deletion)} in the cluster of ${formatAddress(plan.seed)}`;
-  if (left === undefined) return `${nameOf(candidate)}: ${formatAddress(plan.seed)} does not answer`;
+  if (left === undefined)
+    return `${nameOf(candidate)}: ${candidate.failure?.replace(/\.$/, '') ?? 'its progress is unknown'}`;
   const { slots, slotsOfPlan, steps } = left;
   const what =
     slotsOfPlan > 0 && slots > 0

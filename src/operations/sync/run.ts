@@ -8,7 +8,7 @@ import { TribError } from '../../core/errors.ts';
 import { expectSystemError } from '../../core/expected-errors.ts';
 import { reasonOf } from '../../core/file-errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled, untilJoined } from '../../engine/settle.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { refuseUnwritable } from '../../plan/obstacles.ts';
 import { defaultMoveOptions, plainPlan, refTo } from '../../plan/plan.ts';
@@ -28,7 +28,7 @@ export type ReleaseOptions = OperationOptions & SourceAddress & Pick<SyncOptions
  */
 export function sync(options: SyncOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
-    const topology = await surveySettled(context, options.seeds, untilJoined());
+    const topology = await surveySettled(context, options.seeds);
     yield { type: 'checked', topology, findings: findProblems(topology) };
     refuseUnwritable(topology, 'syncing');
     const masters = slotHolders(topology).map(refTo);

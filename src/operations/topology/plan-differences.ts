@@ -37,7 +37,8 @@ function isMember(node: LayoutNode, { nodeOf }: Roster, cluster: Topology): bool
 function missing(node: LayoutNode, roster: Roster, { cluster, silences }: Found): Difference {
   const name = formatAddress(node.address);
   const silence = silences.find(({ address }) => formatAddress(address) === name);
-  const where = cluster === undefined ? 'is not in a cluster yet' : 'is not in the cluster';
+  const outside = cluster === undefined ? 'is not in a cluster yet' : 'is not in the cluster';
+  const where = silence !== undefined && cluster === undefined ? 'could not be asked' : outside;
   const master = wantedMasterOf(roster, node);
   const what = master === undefined ? 'a master' : `a replica of ${formatAddress(master.address)}`;
   const why = silence === undefined ? '' : ` It is unreachable: ${silence.reason}`;

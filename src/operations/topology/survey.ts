@@ -3,6 +3,7 @@
  * nothing.
  */
 
+import { isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { isSettled } from '../../cluster/merge.ts';
@@ -58,8 +59,7 @@ async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView 
   try {
     return await findNodeAt(pool, address);
   } catch (error) {
-    const isTemporary = error instanceof TribError && (error.code === 'connect' || error.code === 'timeout');
-    if (!isTemporary) throw error;
+    if (!isTemporary(error)) throw error;
     return { address, reason: messageOf(error) };
   }
 }

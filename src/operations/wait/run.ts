@@ -3,7 +3,7 @@
  * nothing. Each round queries every node once, with increasing pauses.
  */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { isTemporary } from '../../client/command.ts';
 import type { ClientOptions } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/readiness.ts';
@@ -14,7 +14,6 @@ import type { OperationOptions, SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { isLoading } from '../../protocol/text/server-replies.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
 import { surveyGroup } from '../../survey/sentinels.ts';
 import { type SurveyOptions, survey, unlessSentinel } from '../../survey/survey.ts';
@@ -47,7 +46,7 @@ export function wait(options: WaitOptions): AsyncGenerator<TribEvent, void> {
 
 /** Each round tries a node once. */
 export function singleAttempt(client: OperationOptions['client']): Partial<ClientOptions> {
-  return { ...client, retryTimeoutMs: 0, connectTimeoutMs: replyTimeoutMs };
+  return { ...client, waiting: undefined, retryTimeoutMs: 0, connectTimeoutMs: replyTimeoutMs };
 }
 
 /** Like `wait`, without its "finished" event. Returns the cluster as it was when it was ready; undefined for a group. */
@@ -93,10 +92,7 @@ async function findMissing(
     addGoals(goalsOf(topology));
     return { missing: missingIn((condition) => missingFor(condition, topology, goals)), topology };
   } catch (error) {
-    const isTemporary =
-      error instanceof ConnectionLost ||
-      (error instanceof TribError && (error.code === 'timeout' || isLoading(error.message)));
-    if (!isTemporary) throw error;
+    if (!isTemporary(error)) throw error;
     return { missing: missingIn(() => [error.message.replace(/\.$/, '')]) };
   }
 }

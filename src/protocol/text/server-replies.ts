@@ -16,18 +16,17 @@ export function isWrongPassword(text: string): boolean {
   return /\bWRONGPASS\b|invalid password/.test(text);
 }
 
-/** A temporary state of the node or the network. */
-export function isTemporaryError(text: string): boolean {
+/** Why a node executes hardly any command: it loads its data, runs a script, or is a replica that has lost its master. */
+export type ServerState = 'loading' | 'busy' | 'stale';
+
+export function stateIn(text: string): ServerState | undefined {
+  const code = /^(?:EXECABORT .* because of: )?(LOADING|BUSY|MASTERDOWN)\b/.exec(text)?.[1];
+  return code === undefined ? undefined : code === 'LOADING' ? 'loading' : code === 'BUSY' ? 'busy' : 'stale';
+}
+
+/** MIGRATE could not reach its target, or the target refused keys for now. It may have moved others. */
+export function failsForNow(text: string): boolean {
   return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);
-}
-
-/** The node is loading its data, running a script, or has lost its master. */
-export function isUnavailable(text: string): boolean {
-  return /\b(LOADING|MASTERDOWN|BUSY)\b/.test(text);
-}
-
-export function isLoading(text: string): boolean {
-  return /\bLOADING\b/.test(text);
 }
 
 /** The slot is being migrated to another node, or already belongs to it. */
@@ -35,9 +34,9 @@ export function isRedirection(text: string): boolean {
   return /^(ASK|MOVED|TRYAGAIN)\b/.test(text);
 }
 
-/** The write can be repeated: a master of the slot will accept it later. */
+/** The command was not executed, and this node or its successor will accept it later. */
 export function isRefusedForNow(text: string): boolean {
-  return /^(TRYAGAIN|CLUSTERDOWN|LOADING|BUSY|READONLY|MASTERDOWN|ASK)\b/.test(text);
+  return stateIn(text) !== undefined || /^(TRYAGAIN|CLUSTERDOWN|READONLY|ASK)\b/.test(text);
 }
 
 /** TS.INFO of a key that is missing or has another type. */
@@ -215,7 +214,9 @@ export function needsReplicasToWrite(info: InfoFields): boolean {
 
 /** CLUSTER CANCELSLOTMIGRATIONS after the last migration has ended, and perhaps made its source a replica. */
 export function hasNothingToCancel(message: string): boolean {
-  return /No migrations ongoing|only be used on primary nodes/i.test(message) || isLoading(message);
+  return (
+    /No migrations ongoing|only be used on primary nodes/i.test(message) || stateIn(message) === 'loading'
+  );
 }
 
 /** A reply to SENTINEL FAILOVER (sentinel.c sentinelCommand). */
@@ -279,11 +280,6 @@ export function takesRestoreOptions(payloadVersion: number): boolean {
 /** Functions exist since Redis 7.0. */
 export function hasFunctions(payloadVersion: number): boolean {
   return payloadVersion >= 10;
-}
-
-/** A script or function has exceeded busy-reply-threshold. */
-export function isBusy(text: string): boolean {
-  return /\bBUSY\b/.test(text);
 }
 
 /** Sent to a new connection, which the server then closes. */

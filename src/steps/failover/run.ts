@@ -14,9 +14,8 @@ import type { NodeRef } from '../../plan/plan.ts';
 import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
-import { isLoading, isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
+import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../../survey/ask-node.ts';
-import { askLoadedNode } from '../ask-loaded.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -34,7 +33,7 @@ export async function failover(
   { replica, master, way }: Failover,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const view = await askLoadedNode(context, replica);
+  const view = await askNode(context.pool, replica);
   if (isServing(view)) return 'already';
   if (way !== 'takeover') await untilKnownAsReplica(replica, view, context);
   if (way === 'manual' && hasBug(versionFrom(view), 'hands-over-only-writes'))
@@ -48,7 +47,7 @@ export async function takeOver(
   { node, master }: TakeOver,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const before = await askLoadedNode(context, node);
+  const before = await askNode(context.pool, node);
   if (isServing(before)) return 'already';
   const joinedMs = context.clock.monotonicMs();
   try {
@@ -60,7 +59,7 @@ export async function takeOver(
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     // If the master dies, the cluster may elect this node.
-    const view = await askLoadedNode(context, node).catch(ifFailed(undefined));
+    const view = await askNode(context.pool, node).catch(ifFailed(undefined));
     if (view !== undefined && hasWon(view, master)) return 'done';
     throw error;
   }
@@ -120,17 +119,10 @@ const busLinkMs = 2000;
 const pauseMs = 100;
 
 async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContext): Promise<void> {
-  const { pool, clock, signal, joinTimeoutMs } = context;
+  const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
   const send = async ({ count, renew }: Attempt) => {
-    const [reply] = await poll(() => pool.at(node).pipeline([command]), {
-      clock,
-      signal,
-      timeoutMs: joinTimeoutMs,
-      pauseMs,
-      // A new replica may have begun to load the data of its master since it was last asked.
-      until: ([first]) => !(first instanceof ReplyError && isLoading(first.message)),
-    });
+    const [reply] = await pool.at(node).pipeline([command]);
     if (count === 1) renew();
     const isAway = reply instanceof ReplyError && isMasterAway(reply.message);
     return { reply, isEarly: isAway && (await askNode(pool, node)).masterLinkUp === true };

@@ -4,11 +4,12 @@
  * left alone. Slots may move meanwhile. Source: https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
  */
 
-import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { isTemporary, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
+import type { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
@@ -24,13 +25,7 @@ import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
-import {
-  cannotSend,
-  judgeMigrate,
-  TemporaryError,
-  transferRetries,
-  type Verdict,
-} from '../../transfer/migrate/migrate.ts';
+import { cannotSend, judgeMigrate, transferRetries, type Verdict } from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
@@ -68,8 +63,7 @@ export interface KeysMigrated {
 type Outcome = Verdict | 'rejected';
 
 /** Thrown for a key of an open slot, which has to wait. */
-class SlotOpen extends TemporaryError {
-  override readonly name = 'SlotOpen';
+class SlotOpen extends NotNow {
   readonly slot: number;
 
   constructor(message: string, slot: number) {
@@ -241,7 +235,7 @@ export class Migrator {
     const { verdict } = await this.#migrate(source, batch, false, true);
     if (verdict === 'rejected') {
       for (const key of keys) this.#leave({ key, database, why: 'rejected' });
-      throw new TemporaryError('the cluster has rejected the key with which trib tried the route');
+      throw new NotNow('the cluster has rejected the key with which trib tried the route');
     }
     const exists = ['EXISTS', ...keys];
     const [arrived] = await this.#context.pool
@@ -254,7 +248,7 @@ export class Migrator {
     if (verdict !== 'gone' && arrived === 1) return;
     // The key has expired or its slot is moving, so it shows nothing.
     if (verdict === 'gone' || arrived !== 0 || (await source.callOrFail(exists)) === 0)
-      throw new TemporaryError('the key with which trib tried the route has gone');
+      throw new NotNow('the key with which trib tried the route has gone');
     const where = formatAddress(this.#router.announced(target) ?? target.address);
     const key = keyName({ key: keys[0] ?? Buffer.alloc(0), database });
     throw wrongRoute(
@@ -282,7 +276,7 @@ export class Migrator {
     const { equal, differing, missing } = await compareCopies(ends, keys, this.#context.clock);
     if (!this.#copy) {
       // WATCH applies only to its own connection.
-      if ((await source.connect()) !== connection) throw new TemporaryError('the connection was lost');
+      if ((await source.connect()) !== connection) throw new NotNow('the connection was lost');
       await this.#remove(source, equal);
     }
     const compared = new Set([...equal, ...differing, ...missing]);
@@ -295,7 +289,7 @@ export class Migrator {
     this.result.already += equal.length - tried.length;
     if (missing.length === 0) return;
     const { verdict, sent: rest } = await this.#migrate(source, { ...batch, keys: missing }, false);
-    if (verdict === 'busy') throw new TemporaryError('clients are writing the same keys to the cluster');
+    if (verdict === 'busy') throw new NotNow('clients are writing the same keys to the cluster');
     if (verdict === 'moved') this.#countWritten(rest);
     if (verdict === 'rejected') await this.#settleRejected(source, rest, false);
   }
@@ -324,19 +318,20 @@ export class Migrator {
       await source.callOrFail(['UNWATCH']);
       return;
     }
-    const replies = await source.pipeline([['MULTI'], [this.#deletion, ...keys], ['EXEC']]);
+    // Sent again, the transaction would run without the watch.
+    const replies = await source.pipeline([['MULTI'], [this.#deletion, ...keys], ['EXEC']], { waitMs: 0 });
     const refused = replies.flat().find((reply) => reply instanceof ReplyError);
     if (refused instanceof ReplyError) {
       if (this.#deletion === 'DEL' || !isUnknownCommand(refused.message))
         throw refusal(source.address, [this.#deletion], refused);
       // The transaction has ended the watch, so compare the keys again.
       this.#deletion = 'DEL';
-      throw new TemporaryError(refused.message);
+      throw new NotNow(refused.message);
     }
-    if (replies[2] === null) throw new TemporaryError('clients are writing the same keys to the source');
+    if (replies[2] === null) throw new NotNow('clients are writing the same keys to the source');
   }
 
-  /** `sent`: the keys that still existed. Throws TemporaryError, a ConnectionLost or a TribError. */
+  /** `sent`: the keys that still existed. Throws NotNow, a ConnectionLost or a TribError. */
   async #migrate(
     source: NodeClient,
     { target, database, keys }: Batch,
@@ -378,7 +373,7 @@ export class Migrator {
       throw new SlotOpen(reply.message, redirected.slot);
     // If one slot has moved, others probably have too: survey once for all.
     if (reply instanceof ReplyError && (redirected !== undefined || isReadOnly(reply.message)))
-      throw new TemporaryError(reply.message);
+      throw new NotNow(reply.message);
     return judgeMigrate(reply, source, target.address);
   }
 
@@ -395,14 +390,10 @@ export function keyName({ key, database }: Pick<LeftKey, 'key' | 'database'>): s
   return nameOfKey({ db: database, key: key.latin1Slice() });
 }
 
-function isTemporary(error: unknown): error is TemporaryError | ConnectionLost {
-  return error instanceof TemporaryError || error instanceof ConnectionLost;
-}
-
 /** Separates keys that can be sent at once from those that have to wait. */
 function partition(
   keys: readonly Buffer[],
-  error: TemporaryError | ConnectionLost,
+  error: TribError,
 ): { readonly now: Buffer[]; readonly waits: Buffer[] } {
   const slot = error instanceof SlotOpen ? error.slot : undefined;
   const now: Buffer[] = [];

@@ -4,8 +4,10 @@
  */
 
 import type { Command } from '../../client/command.ts';
+import { ifFailed } from '../../client/command.ts';
 import { OtherServer } from '../../client/proof.ts';
 import type { StepContext } from '../../context/context.ts';
+import { allEnded } from '../../core/all-ended.ts';
 import { getOrAdd } from '../../core/collections.ts';
 import { TribError } from '../../core/errors.ts';
 import { BUS_PORT_OFFSET } from '../../core/ports.ts';
@@ -23,33 +25,29 @@ export async function meet({ nodes }: Meet, context: StepContext): Promise<'done
       pairs.push([node, nodes[index - back] as NodeRef]);
     }
   }
-  await introduce(pairs, context);
+  await sendMeets(pairs, context);
   return 'done';
 }
 
-/** Makes the first node of each pair meet the second. Meeting a known node is harmless. */
-export async function introduce(
-  pairs: readonly (readonly [NodeRef, NodeRef])[],
-  context: StepContext,
-): Promise<void> {
-  const byNode = new Map<NodeRef, Command[]>();
-  for (const [node, other] of pairs) getOrAdd(byNode, node, () => []).push(await meetCommand(other, context));
-  await Promise.all(
-    [...byNode].map(([node, commands]) =>
-      Promise.all(commands.map((command) => context.pool.at(node).callOrFail(command, { repeatable: true }))),
-    ),
-  );
-}
+type Pairs = readonly (readonly [NodeRef, NodeRef])[];
 
 /**
- * Like `introduce`, for pairs that gossip would connect too. Each MEET opens a connection, and thousands at once keep a
- * large cluster from answering its PINGs.
+ * Makes the first node of each pair meet the second. This only hurries gossip, so a node that cannot do it is
+ * skipped. Each MEET opens a connection, and thousands at once keep a large cluster from answering its PINGs.
  */
-export function introduceSome(
-  pairs: readonly (readonly [NodeRef, NodeRef])[],
-  context: StepContext,
-): Promise<void> {
-  return introduce(pairs.slice(0, maxExtraPairs), context);
+export async function introduce(pairs: Pairs, context: StepContext): Promise<void> {
+  await sendMeets(pairs.slice(0, maxExtraPairs), context, 0).catch(ifFailed(undefined));
+}
+
+/** Meeting a known node is harmless. Throws a TribError. */
+export async function sendMeets(pairs: Pairs, context: StepContext, waitMs?: number): Promise<void> {
+  const byNode = new Map<NodeRef, Command[]>();
+  for (const [node, other] of pairs) getOrAdd(byNode, node, () => []).push(await meetCommand(other, context));
+  await allEnded(
+    Array.from(byNode, ([node, commands]) =>
+      context.pool.at(node).callAllOrFail(commands, { repeatable: true, waitMs }),
+    ),
+  );
 }
 
 async function meetCommand(node: NodeRef, { pool }: StepContext): Promise<Command> {

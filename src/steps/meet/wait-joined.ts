@@ -11,7 +11,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { askNode } from '../../survey/ask-node.ts';
-import { introduceSome } from './run.ts';
+import { introduce } from './run.ts';
 
 /** A missing link between two nodes, and the state of the connection. */
 interface MissingLink {
@@ -33,7 +33,7 @@ export async function waitJoined(step: WaitJoined, context: StepContext): Promis
     stillWaiting(context, sentence(example), missing.length);
     if (elapsedMs > nextRepeatMs) {
       nextRepeatMs = elapsedMs + repeatAfterMs;
-      await introduceSome(
+      await introduce(
         missing.filter(({ why }) => why === 'unknown').map(({ from, to }) => [from, to] as const),
         context,
       );

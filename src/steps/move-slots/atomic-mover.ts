@@ -3,7 +3,7 @@
  * operator interrupts, and explains failures.
  */
 
-import { type Command, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, ifFailed, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
@@ -13,7 +13,7 @@ import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
-import { isLoading, isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
+import { isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isUnderWay,
   keysSent,
@@ -282,7 +282,7 @@ function ownsAll(nodeId: string, slots: readonly SlotRange[], lines: readonly No
 /** Undefined if the node is loading: a source that gave away its last slot loads the data of the target. */
 function unlessLoading<T>(answer: Promise<T>): Promise<T | undefined> {
   return answer.catch((error: unknown) => {
-    if (error instanceof TribError && isLoading(error.message)) return undefined;
+    if (error instanceof NotNow) return undefined;
     throw error;
   });
 }

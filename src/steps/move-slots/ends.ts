@@ -3,7 +3,7 @@
  * would fail halfway), and determines how far each slot has moved.
  */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, NotNow } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
@@ -166,6 +166,7 @@ async function whyOtherNotReady(step: MoveSlots, other: NodeClient): Promise<str
   } catch (error) {
     if (error instanceof OtherServer) return error.message.replace(/^A/, 'a').replace(/\.$/, '');
     if (error instanceof ConnectionLost) return `${formatAddress(other.address)} is unreachable`;
+    if (error instanceof NotNow) return error.message;
     throw error;
   }
 }

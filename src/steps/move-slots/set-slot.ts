@@ -30,7 +30,6 @@ import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import {
   holdsKeys,
-  isLoading,
   isNotMasterError,
   replicatesSetSlot,
   versionOf,
@@ -135,7 +134,7 @@ export async function learnsOwner(
 ): Promise<boolean> {
   const knowsOwner = async (): Promise<boolean | 'no answer'> => {
     // The node may be unreachable, or loading data as a new replica.
-    const lines = await fetchNodes(node).catch(ifFailed(undefined));
+    const lines = await fetchNodes(node, 0).catch(ifFailed(undefined));
     if (lines === undefined) return 'no answer';
     const owner = lines.find(({ id }) => id === step.target.id);
     const known = SlotSet.fromRanges(owner?.slots ?? []);
@@ -214,8 +213,8 @@ export async function notifySource(
 }
 
 /** A source without slots becomes a replica of the target, and may be loading its data. */
-function isReplicaNow({ message }: ReplyError): boolean {
-  return isLoading(message) || isNotMasterError(message);
+function isReplicaNow({ message, state }: ReplyError): boolean {
+  return state === 'loading' || isNotMasterError(message);
 }
 
 /** Ensures that the other masters know the new owner of the slots. Their failures do not fail the move. */

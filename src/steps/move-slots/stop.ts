@@ -16,7 +16,15 @@ import { SetSlotNotReplicated, sendAll, setSlots, setStable } from '../../transf
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
-  const open = await closeUntouched(step, error, context).catch(ifFailed(undefined));
+  return withOpenSlots(error, step, await closeUntouched(step, error, context).catch(ifFailed(undefined)));
+}
+
+/** `open`: undefined if unknown. */
+export function withOpenSlots(
+  error: TribError,
+  step: MoveSlots,
+  open: readonly number[] | undefined,
+): TribError {
   if (open?.length === 0) return error;
   const source = formatAddress(step.source.address);
   const state =

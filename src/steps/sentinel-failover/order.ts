@@ -1,6 +1,6 @@
 /** Orders a Sentinel to fail over, and follows that until a replica is promoted or none can be any more. */
 
-import { ConnectionLost, ifFailed, ReplyError } from '../../client/command.ts';
+import { ifFailed, isTemporary, ReplyError } from '../../client/command.ts';
 import { isRefused } from '../../client/dial.ts';
 import type { Peer } from '../../client/peer.ts';
 import { OtherServer } from '../../client/proof.ts';
@@ -65,8 +65,7 @@ export class FailoverOrder {
     const command = ['SENTINEL', 'FAILOVER', this.#watched.name];
     const send = () => this.#context.pool.at(leader).pipeline([command], { timeoutMs: orderReplyMs });
     const [reply] = await send().catch(async (error: unknown) => {
-      if (!(error instanceof ConnectionLost || (error instanceof TribError && error.code === 'timeout')))
-        throw error;
+      if (!isTemporary(error)) throw error;
       if ((await this.#activityOf(leader)) !== 'idle') return [];
       const replies = await send().catch(ifFailed([]));
       // The first order may have arrived in between.

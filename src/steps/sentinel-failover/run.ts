@@ -1,5 +1,6 @@
 /** Promotes a replica that Sentinels watch, and waits until all of them know the new master. */
 
+import { isTemporary } from '../../client/command.ts';
 import { type StepContext, stillWaiting } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import { Conflict } from '../../context/jobs/conflict.ts';
@@ -14,7 +15,7 @@ import { nameOf, namesOf, type Server, watchersOf } from '../../sentinel/group.t
 import { candidatesFor, refuseHandover } from '../../sentinel/promotion.ts';
 import { missingServers } from '../../sentinel/readiness.ts';
 import { leaderOf } from '../../sentinel/switch.ts';
-import { isPassingFailure, peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
+import { peerOfSentinel, surveyGroup } from '../../survey/sentinels.ts';
 import { KeptData } from './kept-data.ts';
 import { prefer } from './priority.ts';
 import { promote } from './promotion.ts';
@@ -132,8 +133,7 @@ async function settledMaster(
     emit(warning(message));
     return watched.master;
   } catch (error) {
-    if (isPassingFailure(error) || (error instanceof TribError && error.code === 'connect'))
-      return error.message.replace(/\.$/, '');
+    if (isTemporary(error)) return error.message.replace(/\.$/, '');
     throw error;
   }
 }

@@ -3,7 +3,7 @@
  * successor of its master.
  */
 
-import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import { ifFailed, NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { readStream } from '../../client/replication-link.ts';
 import { within } from '../../core/clock.ts';
@@ -100,7 +100,7 @@ export class Feed {
     await readStream(client, {
       ...{ ...this.position, clock: pool.clock, signal },
       onStart: (continued) => {
-        if (continued !== id) throw new ConnectionLost(`${formatAddress(node.address)} has failed over.`);
+        if (continued !== id) throw new NotNow(`${formatAddress(node.address)} has failed over.`);
         this.#avoidedUntilMs.delete(formatAddress(node.address));
         this.position = { ...this.position, id };
         this.node = node;

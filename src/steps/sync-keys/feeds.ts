@@ -1,6 +1,6 @@
 /** Keeps a feed on every shard of the source, and finds the slots whose changes no feed has seen. */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { createBacklog } from '../../client/replication-link.ts';
 import { counted } from '../../core/counted.ts';
@@ -82,7 +82,7 @@ export class Feeds {
     if (feed === undefined || shard === undefined) return;
     throw (
       (feed.node === undefined && feed.failure) ||
-      new ConnectionLost(`The replication stream of ${formatAddress(shard.address)} is behind.`)
+      new NotNow(`The replication stream of ${formatAddress(shard.address)} is behind.`)
     );
   }
 
@@ -96,11 +96,11 @@ export class Feeds {
 
   /**
    * Records that the target may get values from up to this position, so that it is noticed if a failover loses them.
-   * Throws a ConnectionLost for a stream that no feed follows.
+   * Throws a NotNow for a stream that no feed follows.
    */
   noteRead({ id, offset }: Position): void {
     const feed = this.#feeds.find(({ state }) => state.read.id === id);
-    if (feed === undefined) throw new ConnectionLost('The source has a new master.');
+    if (feed === undefined) throw new NotNow('The source has a new master.');
     if (offset > feed.state.read.offset) feed.state = { ...feed.state, read: { id, offset } };
   }
 

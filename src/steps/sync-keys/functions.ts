@@ -1,11 +1,10 @@
 /** Compares the function libraries of a source with those of each master of a target, and makes them equal. */
 
 import { createHash } from 'node:crypto';
-import { ConnectionLost, ReplyError } from '../../client/command.ts';
+import { NotNow, ReplyError } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import { TribError } from '../../core/errors.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { isRefusedForNow, isUnavailable } from '../../protocol/text/server-replies.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { librariesOf } from '../copy-functions.ts';
 import type { Ends } from './ends.ts';
@@ -24,7 +23,6 @@ export interface LibraryDifference {
 /** For each shard. Throws a TribError. */
 export function librariesOn({ shards, pool }: DataSet): Promise<Libraries[]> {
   return Promise.all(shards.map((shard) => librariesOf(pool.at(shard)))).catch((cause: unknown) => {
-    if (cause instanceof TribError && isUnavailable(cause.message)) throw new ConnectionLost(cause.message);
     if (!(cause instanceof TribError) || cause.code !== 'auth') throw cause;
     throw new TribError('auth', cause.message, {
       hint: 'To leave functions out, add --no-functions.',
@@ -117,7 +115,7 @@ export async function copyLibraries(
     if (!(reply instanceof ReplyError)) continue;
     const reason = reply.message.replace(/,? with args.*/s, '');
     const message = `${formatAddress(node.address)} refused the function library ${name}: ${reason}`;
-    if (isRefusedForNow(reply.message)) throw new ConnectionLost(message);
+    if (reply.isPassing) throw new NotNow(message);
     problems.set(name, message);
   }
   return [...problems.values()];

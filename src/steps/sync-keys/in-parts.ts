@@ -1,5 +1,5 @@
 /** Copies a list, set, sorted set or hash element by element, if it is too large for one DUMP or one RESTORE. */
-import { type Command, ConnectionLost, type Reply } from '../../client/command.ts';
+import { type Command, NotNow, type Reply } from '../../client/command.ts';
 import { TribError } from '../../core/errors.ts';
 import { keysIn } from '../../survey/slot-keys.ts';
 import type { Answer, DataSet } from '../../transfer/live/data-set.ts';
@@ -63,7 +63,7 @@ export async function copyInParts(
     if (command[0] === lackedCommand) return undefined;
     const [answer] = (await source.ask([name], () => [command])) as [Answer];
     to = answer.moment.to;
-    if (to.id !== moment.from.id) throw new ConnectionLost(`The key ${nameOfKey(name)} has moved.`);
+    if (to.id !== moment.from.id) throw new NotNow(`The key ${nameOfKey(name)} has moved.`);
     if (!lacksExpiries(command, answer.replies[0])) return accepted(answer, String(command[0]))[0];
     lackedCommand = command[0];
     return undefined;
@@ -126,6 +126,6 @@ async function fieldExpiries(key: Buffer, pairs: readonly Buffer[], ask: Ask): P
 function asReplaced(name: SizedKey): (error: unknown) => never {
   return (error) => {
     const isReplaced = error instanceof Error && /\bWRONGTYPE\b/.test(error.message);
-    throw isReplaced ? new ConnectionLost(`The key ${nameOfKey(name)} was replaced.`) : error;
+    throw isReplaced ? new NotNow(`The key ${nameOfKey(name)} was replaced.`) : error;
   };
 }

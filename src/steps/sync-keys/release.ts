@@ -1,5 +1,6 @@
 /** Releases every node of a source that can be reached, also while a master is down. */
 
+import { isTemporary } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Context } from '../../context/context.ts';
@@ -13,7 +14,6 @@ import { type FoundServer, findServer } from '../../survey/addresses.ts';
 import { findListedServer, surveySentinel } from '../../survey/sentinels.ts';
 import { surveySeed } from '../../survey/survey.ts';
 import { surveyOptions } from '../../transfer/live/ask-master.ts';
-import { isTemporary } from '../../transfer/live/retry-unavailable.ts';
 import { poolOfSource } from '../import-keys/source.ts';
 import { openSource, type SourceAddress } from './ends.ts';
 import { failureOf, type NodeFailure, Release } from './lock-node.ts';

@@ -1,5 +1,5 @@
 /** Watches the target of a sync: what its masters can hold, and whether they still have what was copied. */
-import { ConnectionLost } from '../../client/command.ts';
+import { NotNow } from '../../client/command.ts';
 import type { StepContext } from '../../context/context.ts';
 import { readsRdbVersion } from '../../protocol/rdb/version.ts';
 import { formatRanges, SlotSet } from '../../protocol/slots/slot-set.ts';
@@ -60,7 +60,7 @@ export class Target {
     this.#masters = idsOf(shards);
   }
 
-  /** Waits until replicas have all writes since `check`. Throws a ConnectionLost if a master has changed since. */
+  /** Waits until replicas have all writes since `check`. Throws a NotNow if a master has changed since. */
   async confirm(hasWritten: boolean): Promise<void> {
     const shards = await this.refuseNewMasters(hasWritten);
     const guards = shards.flatMap((shard) => (hasWritten && this.#context.guards.of(shard)) || []);
@@ -75,10 +75,10 @@ export class Target {
     this.#mark(shards, true);
   }
 
-  /** Returns the masters. Throws a ConnectionLost if one has changed since `check`. */
+  /** Returns the masters. Throws a NotNow if one has changed since `check`. */
   async refuseNewMasters(surveys = true): Promise<readonly Shard[]> {
     const shards = surveys ? await this.data.survey() : this.data.shards;
-    if (idsOf(shards) !== this.#masters) throw new ConnectionLost('The target has a new master.');
+    if (idsOf(shards) !== this.#masters) throw new NotNow('The target has a new master.');
     return shards;
   }
 

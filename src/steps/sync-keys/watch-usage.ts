@@ -1,12 +1,12 @@
 /** Tells the operator whether the applications of a single server will work on a cluster. */
 
+import { isTemporary } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
 import { note, warning } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { poll } from '../../core/poll.ts';
 import type { SourceUsage } from '../../plan/reports.ts';
-import { isTemporary } from '../../transfer/live/retry-unavailable.ts';
 import type { Ends } from './ends.ts';
 import { type FeedListener, Feeds } from './feeds.ts';
 import { type SavedUsage, TRANSACTION, Usage } from './usage.ts';

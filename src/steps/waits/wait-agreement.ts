@@ -14,7 +14,7 @@ import type { NodeRef, WaitAgreement } from '../../plan/plan.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { NodesParser } from '../../protocol/text/many-nodes.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
-import { introduceSome } from '../meet/run.ts';
+import { introduce } from '../meet/run.ts';
 
 /** Time before the first MEET, and between further ones. */
 const nudgeAfterMs = 30;
@@ -44,7 +44,7 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
       nudged = true;
       // A node that does not know the other may have been told to forget it, and a MEET would add it again.
       const acquainted = outdated.filter(([told, other]) => knows(views, other, told));
-      await introduceSome(acquainted, context);
+      await introduce(acquainted, context);
     }
     const [told, viewer] = example;
     const reason = `${formatAddress(viewer.address)} does not know the state of ${formatAddress(told.address)} yet`;

@@ -1,12 +1,6 @@
 /** Gives access to the keys of a cluster or server while its masters fail over and its slots move. */
 
-import {
-  type Command,
-  ConnectionLost,
-  type EncodedCommands,
-  type Reply,
-  ReplyError,
-} from '../../client/command.ts';
+import { type Command, type EncodedCommands, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
@@ -17,7 +11,6 @@ import { type Attempt, poll } from '../../core/poll.ts';
 import { keySlot, SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { type DatabaseKeys, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
-import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import { KeyRouter } from '../../survey/key-router.ts';
 import type { ClockOffset } from '../clock-warnings.ts';
 import { aheadOf, clockOf } from '../server-clock.ts';
@@ -232,8 +225,7 @@ export class DataSet {
   async #run(requests: readonly Request[], encode: Encoder, once: boolean): Promise<Answer[]> {
     let left = requests;
     const sendLeft = async ({ count }: Attempt): Promise<boolean> => {
-      if (count > maxRedirections + 1)
-        throw new ConnectionLost('The masters disagree about the owner of a slot.');
+      if (count > maxRedirections + 1) throw new NotNow('The masters disagree about the owner of a slot.');
       const groups = groupByPlace(
         left,
         ({ key, importer }) => importer ?? (this.router.of(keySlot(key)) as Peer),
@@ -275,7 +267,7 @@ export class DataSet {
   #redirect(request: Request, from: Peer, { message }: ReplyError, mayRepeat: boolean): void {
     const redirection = this.router.follow(message, from);
     if (redirection?.node === undefined || !mayRepeat)
-      throw new ConnectionLost(`${formatAddress(from.address)} replied: ${message}`);
+      throw new NotNow(`${formatAddress(from.address)} replied: ${message}`);
     request.importer = redirection.kind === 'ASK' ? redirection.node : undefined;
   }
 }
@@ -299,13 +291,13 @@ function namesIn(requests: readonly Request[]): Set<string> {
 }
 
 function isNotExecuted(reply: Reply): reply is ReplyError {
-  return reply instanceof ReplyError && (reply.code === 'MOVED' || isRefusedForNow(reply.message));
+  return reply instanceof ReplyError && (reply.code === 'MOVED' || reply.isPassing);
 }
 
-/** Parses INFO replication. Throws a ConnectionLost unless it is that of a master. */
+/** Parses INFO replication. Throws a NotNow unless it is that of a master. */
 export function masterAt(address: Address, reply: Reply | undefined): Position {
   const info = parseInfo(String(reply));
   if (info.get('role') === 'master') return positionIn(info);
   const why = reply instanceof ReplyError ? `replied: ${reply.message}` : 'is no longer a master.';
-  throw new ConnectionLost(`${formatAddress(address)} ${why}`);
+  throw new NotNow(`${formatAddress(address)} ${why}`);
 }

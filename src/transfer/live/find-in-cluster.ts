@@ -1,6 +1,6 @@
 /** Finds the present masters of a cluster. */
 
-import { ConnectionLost } from '../../client/command.ts';
+import { ConnectionLost, NotNow } from '../../client/command.ts';
 import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isFailing } from '../../cluster/merge.ts';
@@ -12,10 +12,10 @@ import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
 import { surveySeed } from '../../survey/survey.ts';
-import { askMaster, asTemporary, type View } from './ask-master.ts';
+import { askMaster, type View } from './ask-master.ts';
 import { type Layout, positionIn, type Shard } from './shard.ts';
 
-/** Throws a ConnectionLost while a slot has no master that answers. */
+/** Throws a temporary error while a slot has no master that answers. */
 export async function findInCluster(
   pool: ClientPool,
   seeds: readonly Address[],
@@ -42,8 +42,7 @@ export async function findInCluster(
     for (const node of nodes) if (views.size === 0) await add(node);
   };
   await addFirst(earlier?.nodes ?? []);
-  if (views.size === 0 && seeds.length > 0)
-    await addFirst((await surveySeed(pool, seeds).catch(asTemporary)).nodes);
+  if (views.size === 0 && seeds.length > 0) await addFirst((await surveySeed(pool, seeds)).nodes);
   const listed = (): NodeLine[] =>
     [...views.values()].flatMap(({ lines }) => lines).filter(({ flags }) => !flags.includes('handshake'));
   const peerOf = (line: NodeLine): Peer => ({
@@ -83,7 +82,7 @@ export async function findInCluster(
       throw new TribError('failed', `${seed} belongs to no cluster, and has no slots.`, {
         hint: 'Check the address and its port.',
       });
-    throw new ConnectionLost(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
+    throw new NotNow(`${SLOT_COUNT - owned.size} slots of the cluster of ${seed} have no master.`, {
       hint: `See ${advice`trib check ${seed}`}`,
     });
   }

@@ -2,7 +2,7 @@
  * Finds the present master of a data set outside a cluster. Servers belong together if they share a replication
  * history; their addresses prove nothing.
  */
-import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import { ConnectionLost, ifFailed, NotNow } from '../../client/command.ts';
 import { type Peer, replicaAt } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { describeServer, OtherServer } from '../../client/proof.ts';
@@ -12,7 +12,7 @@ import { type InfoFields, infoKeyCount, infoNumber } from '../../protocol/text/i
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { type FoundServer, findServer, notTogether } from '../../survey/addresses.ts';
 import { findListedServer, refuseOtherGroups, surveySentinel } from '../../survey/sentinels.ts';
-import { askMaster, asTemporary, surveyOptions, type View } from './ask-master.ts';
+import { askMaster, surveyOptions, type View } from './ask-master.ts';
 import { allSlots, type Finder, type Layout, positionIn } from './shard.ts';
 
 const maxReplicaChain = 8;
@@ -36,7 +36,7 @@ export function serverFinder(pool: ClientPool, seeds: readonly Address[]): Finde
     // A known replica may have followed its master into a new history.
     const own = found.filter((server) => isOwn(server) || given.some(({ id }) => id === server.id));
     const [first] = own;
-    if (first === undefined) return asTemporary(found[0] === undefined ? failure : otherDataSet(found[0]));
+    if (first === undefined) throw found[0] === undefined ? failure : otherDataSet(found[0]);
     const master = await masterOf(pool, first, own);
     if (!isOwn(master)) throw otherDataSet(master);
     given = own.filter(({ id, info }) => id === master.id || sharesHistory(info, master.info));
@@ -66,10 +66,10 @@ export function sentinelFinder(
     if (earlier === undefined) await refuseOtherGroups(pool, group, seeds);
     const watched = findMasterNamed(group, name, '--from-master');
     const names = group.sentinels.flatMap(({ id }) => (id === '' ? [] : `${id} ${watched.name}`));
-    const server = await findListedServer(pool, group, watched.master, surveyOptions).catch(asTemporary);
+    const server = await findListedServer(pool, group, watched.master, surveyOptions);
     const master = await askMaster(pool, server, false);
     if (master.info.get('role') !== 'master')
-      throw new ConnectionLost(`${formatAddress(master.address)} is no longer a master.`);
+      throw new NotNow(`${formatAddress(master.address)} is no longer a master.`);
     // Sentinels list a replication link of trib as a replica with port 0.
     const replicas = watched.replicas
       .filter(({ address }) => address.port !== 0)
@@ -121,11 +121,11 @@ async function masterOf(pool: ClientPool, start: FoundServer, given: readonly Fo
   let view = await askMaster(pool, start, false);
   for (let hops = 0; view.info.get('role') !== 'master'; hops++) {
     const { info } = view;
-    if (hops === maxReplicaChain) throw new ConnectionLost(`${formatAddress(start.address)} has no master.`);
+    if (hops === maxReplicaChain) throw new NotNow(`${formatAddress(start.address)} has no master.`);
     const address = { host: info.get('master_host') ?? '', port: infoNumber(info, 'master_port') ?? 0 };
     const master =
       given.find((other) => other.info.get('role') === 'master' && sharesHistory(other.info, info)) ??
-      (await findServer(pool, address, surveyOptions).catch(asTemporary).catch(aboutMasterOf(view.address)));
+      (await findServer(pool, address, surveyOptions).catch(aboutMasterOf(view.address)));
     if (master.id === view.id || !sharesHistory(master.info, info))
       throw new OtherServer(
         address,

@@ -2,15 +2,13 @@
  * Lists the keys of a data set with SCAN. A key that exists all the time is listed at least once, because slots that
  * moved or failed over meanwhile are scanned again.
  */
-import { ConnectionLost, ReplyError, refusal } from '../../client/command.ts';
+import { isTemporary, NotNow, ReplyError, refusal } from '../../client/command.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { isRefusedForNow } from '../../protocol/text/server-replies.ts';
 import type { KeyName } from '../write/entries.ts';
 import { type DataSet, masterAt } from './data-set.ts';
-import { isTemporary } from './retry-unavailable.ts';
 import type { Scope } from './scope.ts';
 import { allSlots, type Shard } from './shard.ts';
 
@@ -116,11 +114,10 @@ export class KeyLister {
     const client = this.#data.pool.at(shard).in(this.#data.swap(db));
     await this.#data.beforeBatch(client, ['SCAN']);
     const [reply, info] = await client.pipeline([command, ['INFO', 'replication']]);
-    if (reply instanceof ReplyError && !isRefusedForNow(reply.message))
-      throw refusal(shard.address, command, reply);
+    if (reply instanceof ReplyError && !reply.isPassing) throw refusal(shard.address, command, reply);
     // A cursor is only valid in the process that returned it.
     if (masterAt(shard.address, info).id !== shard.position.id || !Array.isArray(reply))
-      throw new ConnectionLost(`${formatAddress(shard.address)} has restarted or failed over.`);
+      throw new NotNow(`${formatAddress(shard.address)} has restarted or failed over.`);
     scan.cursor = String(reply[0]);
     this.scanned += scanCount;
     const names: KeyName[] = [];

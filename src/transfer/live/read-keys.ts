@@ -1,5 +1,5 @@
 /** Reads the present state of keys from their masters. Each function throws a TribError. */
-import { type Command, ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { objectOfPayload } from '../../protocol/rdb/raw-object.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
 import { mayBePlain, type Plain, readPlain } from '../plain-values.ts';
@@ -76,7 +76,7 @@ async function inKnownEncodings(data: DataSet, keys: readonly ReadKey[]): Promis
     const answers = await data.ask(names, (_, { command }) => [command]);
     return requests.map(({ of }, index) => {
       const { moment, replies } = answers[index] as Answer;
-      if (moment.to.id !== of.to.id) throw new ConnectionLost(`The key ${nameOfKey(of.read)} has moved.`);
+      if (moment.to.id !== of.to.id) throw new NotNow(`The key ${nameOfKey(of.read)} has moved.`);
       of.to = moment.to;
       return replies[0] ?? null;
     });
@@ -84,8 +84,7 @@ async function inKnownEncodings(data: DataSet, keys: readonly ReadKey[]): Promis
   const all = [...keys];
   for (const [{ read, index, to }, result] of results) {
     if ('error' in result) {
-      if (result.error.code === 'WRONGTYPE')
-        throw new ConnectionLost(`The key ${nameOfKey(read)} was replaced.`);
+      if (result.error.code === 'WRONGTYPE') throw new NotNow(`The key ${nameOfKey(read)} was replaced.`);
       throw refusal(read.moment.address, [result.command], result.error);
     }
     all[index] = { ...(result.object ? read : absent(read)), ...result, moment: { ...read.moment, to } };

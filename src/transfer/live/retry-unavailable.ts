@@ -1,7 +1,7 @@
 /** Repeats work that failed because a master was unavailable. */
 
+import { isTemporary, NotNow } from '../../client/command.ts';
 import type { Context } from '../../context/context.ts';
-import { ReplicasBehind } from '../../context/guards/stops.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
@@ -10,11 +10,6 @@ import type { DataSet } from './data-set.ts';
 
 /** Shorter failures are normal while slots move. */
 const reportAfterMs = 500;
-
-export function isTemporary(error: unknown): error is TribError {
-  if (!(error instanceof TribError) || error instanceof ReplicasBehind) return false;
-  return error.code === 'connect' || error.code === 'timeout';
-}
 
 /** Throws the last error after `joinTimeoutMs`, any other error at once, and Interrupted. `node` is for the event. */
 export async function retryUnavailable<T>(
@@ -31,6 +26,10 @@ export async function retryUnavailable<T>(
     signal,
     timeoutMs: joinTimeoutMs,
     isTemporary,
+    giveUp: (error) =>
+      error instanceof NotNow
+        ? new TribError('connect', error.message, { ...(error.hint !== undefined && { hint: error.hint }) })
+        : error,
     onWait: async ({ message }, { elapsedMs }) => {
       await crashes.afterFailure();
       if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });

@@ -38,7 +38,7 @@ export interface Layout {
   readonly lines: readonly NodeLine[];
 }
 
-/** Throws a ConnectionLost while a slot has no master that answers. */
+/** Throws a temporary error while a slot has no master that answers. */
 export type Finder = (earlier: Layout | undefined) => Promise<Layout>;
 
 export const allSlots: readonly SlotRange[] = [{ first: 0, last: SLOT_COUNT - 1 }];

@@ -3,16 +3,16 @@
  * https://redis.io/commands/migrate, Redis cluster.c migrateCommand.
  */
 
-import { type Command, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../../protocol/text/addresses.ts';
 import {
+  failsForNow,
   isAccessDenied,
   isBusyKeyError,
   isOutOfMemory,
-  isTemporaryError,
 } from '../../protocol/text/server-replies.ts';
 
 /** Target and options of a MIGRATE. */
@@ -67,17 +67,12 @@ export type Verdict = 'moved' | 'gone' | 'busy';
 /** For `retry`: keys that cannot be sent are given up after this time without progress. */
 export const transferRetries = { timeoutMs: 30_000, pauseMs: growing(20, 1000) };
 
-/** An error reply that is expected to be temporary. */
-export class TemporaryError extends Error {
-  override readonly name: string = 'TemporaryError';
-}
-
-/** Throws TemporaryError for temporary errors, a TribError for others. */
+/** Throws NotNow for temporary errors, a TribError for others. */
 export function judgeMigrate(reply: Reply, source: Address, target: Address): Verdict {
   if (!(reply instanceof ReplyError)) return String(reply) === 'NOKEY' ? 'gone' : 'moved';
   const text = reply.message;
   if (isBusyKeyError(text)) return 'busy';
-  if (isTemporaryError(text)) throw new TemporaryError(text);
+  if (failsForNow(text)) throw new NotNow(text);
   if (isAccessDenied(text)) {
     throw new TribError('auth', `${formatAddress(target)} refused the keys sent by MIGRATE: ${text}`, {
       hint: 'Source and target must accept the same user and password, and the user needs the permission to run RESTORE.',

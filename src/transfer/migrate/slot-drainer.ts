@@ -4,19 +4,18 @@
  * ones, unless the operator chose --replace. Source: https://redis.io/commands/migrate, cluster.c migrateCommand.
  */
 
-import { type Command, ConnectionLost, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, isTemporary, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
-import { messageOf, TribError } from '../../core/errors.ts';
+import { messageOf, type TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { isTemporaryError } from '../../protocol/text/server-replies.ts';
 import { databasesIn, keyspaceCommand } from '../../survey/databases.ts';
 import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
-import { cannotSend, judgeMigrate, TemporaryError, transferRetries, type Verdict } from './migrate.ts';
+import { cannotSend, judgeMigrate, transferRetries, type Verdict } from './migrate.ts';
 import { Sender } from './sender.ts';
 import type { SizeGuard } from './size-guard.ts';
 
@@ -266,7 +265,7 @@ export class SlotDrainer {
     return this.#sender.send(ends, way, batches, { next });
   }
 
-  /** Throws TemporaryError for temporary errors, a TribError for others. */
+  /** Throws NotNow for temporary errors, a TribError for others. */
   #judge(reply: Reply): Verdict {
     return judgeMigrate(reply, this.#ends.source.address, this.#ends.target.address);
   }
@@ -300,7 +299,7 @@ export class SlotDrainer {
     if (batch.keys.length === 0) return;
     const [reply = null] = await this.#send(batch.database, [batch.keys], replace);
     // Busy again only if a client writes there at present; then the next round compares again.
-    if (this.#judge(reply) === 'busy') throw new TemporaryError(messageOf(reply));
+    if (this.#judge(reply) === 'busy') throw new NotNow(messageOf(reply));
   }
 
   #keysOf(reply: Reply): Buffer[] {
@@ -318,22 +317,16 @@ export class SlotDrainer {
       ...transferRetries,
       clock,
       timeoutMs,
-      isTemporary: (error): error is Error => isTemporary(error) && lost?.signal.aborted !== true,
+      isTemporary: (error): error is TribError => isTemporary(error) && lost?.signal.aborted !== true,
       onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
       giveUp: (error, waitedMs) => {
-        if (!(error instanceof TemporaryError)) return error;
+        if (!(error instanceof NotNow)) return error;
         const state = targetServes ? 'Its keys were not moved.' : 'The slot stays open, and no key is lost.';
         const hint = `Check whether it can reach ${formatAddress(targetForSource)}, and whether that node is at its maxclients. ${state}`;
         return cannotSend(source.address, targetForSource, waitedMs, error.message, hint);
       },
     });
   }
-}
-
-/** Includes refusals that end by themselves: after the last slot is assigned, nodes still reply CLUSTERDOWN. */
-function isTemporary(error: unknown): error is Error {
-  if (error instanceof TemporaryError || error instanceof ConnectionLost) return true;
-  return error instanceof TribError && isTemporaryError(error.message);
 }
 
 /** Deletes keys of a slot that the node imports. */

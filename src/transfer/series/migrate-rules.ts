@@ -1,5 +1,5 @@
 /** Carries compaction rules beside MIGRATE: reads them before a batch leaves, and creates them when their series have arrived. */
-import { ConnectionLost, ifFailed, type Reply, ReplyError } from '../../client/command.ts';
+import { ifFailed, isTemporary, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { warning } from '../../context/events.ts';
@@ -57,7 +57,7 @@ async function readRules(
     transit.add((await rulesAround(ask, series)).filter((rule) => !crossesSlots(rule)));
     return series;
   } catch (error) {
-    if (!(error instanceof TribError) || error instanceof ConnectionLost) throw error;
+    if (!(error instanceof TribError) || isTemporary(error)) throw error;
     if (!transit.isBlind) emit(warning(`Time series may lose their compaction rules: ${error.message}`));
     transit.isBlind = true;
     return [];

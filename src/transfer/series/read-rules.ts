@@ -1,9 +1,9 @@
 /** Reads the compaction rules of time series with TS.INFO, since DUMP leaves them out. */
-import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { type CompactionRule, parseSeriesInfo } from '../../protocol/modules/compaction.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { isNoSeries, isRedirection, isRefusedForNow } from '../../protocol/text/server-replies.ts';
+import type { Address } from '../../protocol/text/addresses.ts';
+import { isNoSeries, isRedirection } from '../../protocol/text/server-replies.ts';
 import type { DataSet } from '../live/data-set.ts';
 import { idOfKey } from '../live/scope.ts';
 import { askAbout } from '../read-copies.ts';
@@ -31,8 +31,6 @@ export function inDataSet(data: DataSet): AskSeries {
 function unlessRefused(address: Address, command: string, reply: Reply): Reply {
   if (!(reply instanceof ReplyError)) return reply;
   if (isNoSeries(reply.message) || isRedirection(reply.message)) return null;
-  if (isRefusedForNow(reply.message))
-    throw new ConnectionLost(`${formatAddress(address)} replied: ${reply.message}`);
   throw refusal(address, [command], reply);
 }
 

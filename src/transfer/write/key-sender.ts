@@ -4,7 +4,7 @@
  * differs. Source: https://redis.io/commands/restore, Redis cluster.c restoreCommand.
  */
 
-import { ConnectionLost, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { ConnectionLost, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
@@ -16,12 +16,7 @@ import { type Attempt, poll } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
 import { isBulkTooLong } from '../../protocol/text/request-limit.ts';
-import {
-  isBusyKeyError,
-  isOutOfMemory,
-  isRefusedForNow,
-  isUnreadablePayload,
-} from '../../protocol/text/server-replies.ts';
+import { isBusyKeyError, isOutOfMemory, isUnreadablePayload } from '../../protocol/text/server-replies.ts';
 import type { KeyRouter } from '../../survey/key-router.ts';
 import {
   type Copy,
@@ -177,8 +172,7 @@ export class KeySender {
     const target = { node, db };
     const replies = await round.reach(node, this.#write(target, [entry], true));
     const [asked, reply = null] = replies ?? [];
-    if (asked instanceof ReplyError && !isRefusedForNow(asked.message))
-      throw refusal(node.address, ['ASKING'], asked);
+    if (asked instanceof ReplyError && !asked.isPassing) throw refusal(node.address, ['ASKING'], asked);
     if (replies === undefined) round.retry(entry, round.reason);
     else if (!(reply instanceof ReplyError)) return this.#count(entry, reply);
     else if (isBusyKeyError(reply.message)) await this.#compareSome(target, [entry], round, true);
@@ -242,7 +236,7 @@ export class KeySender {
       round.retry(entry, moved.node === undefined ? reply.message : '');
       return;
     }
-    if (isRefusedForNow(reply.message)) {
+    if (reply.isPassing) {
       round.node = address;
       round.retry(entry, reply.message);
       return;
@@ -319,7 +313,7 @@ class Round {
     try {
       return await request;
     } catch (error) {
-      if (!(error instanceof ConnectionLost)) throw error;
+      if (!(error instanceof ConnectionLost || error instanceof NotNow)) throw error;
       this.reason = error.message;
       this.node = node.address;
       return undefined;

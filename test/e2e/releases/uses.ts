@@ -74,7 +74,7 @@ export async function openSlot({ live, portOf }: Site): Promise<void> {
 }
 
 /** The owner gives up the slot for a moment, and must go on serving its other slots. */
-export function rollBack(site: Site): ReturnType<ReturnType<typeof line>> {
+export function rollBack(site: Site): Use {
   const outages = (): number =>
     readFileSync(site.logs[2] ?? '', 'latin1').split('Cluster state changed: fail').length;
   const before = outages();

@@ -3,7 +3,7 @@
  * that it has missed, is compared with the source and the ledger before the sync writes again.
  */
 
-import { ConnectionLost, ifFailed } from '../../../client/command.ts';
+import { ifFailed, NotNow } from '../../../client/command.ts';
 import type { StepContext } from '../../../context/context.ts';
 import { warning } from '../../../context/events.ts';
 import { Interrupted } from '../../../core/errors.ts';
@@ -225,7 +225,7 @@ export class OwnCopies {
   async #judgeBeforeWrite(names: readonly KeyName[]): Promise<void> {
     this.refuseTaken();
     await this.#judgeReported();
-    if (this.hasGaps) throw new ConnectionLost('The target may have changes that it has not reported.');
+    if (this.hasGaps) throw new NotNow('The target may have changes that it has not reported.');
     this.#usesDatabases ||= names.some(({ db }) => db !== 0);
   }
 

@@ -1,11 +1,10 @@
 /** Learns from the masters of the target which keys change without the sync, and in which slots it may have missed some. */
-import { ConnectionLost, ReplyError } from '../../../client/command.ts';
+import { NotNow, ReplyError } from '../../../client/command.ts';
 import { Invalidations } from '../../../client/invalidations.ts';
 import { allEnded } from '../../../core/all-ended.ts';
 import { keySlot } from '../../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../../protocol/text/addresses.ts';
-import { isUnavailable } from '../../../protocol/text/server-replies.ts';
 import type { DataSet } from '../../../transfer/live/data-set.ts';
 import type { Scope } from '../../../transfer/live/scope.ts';
 import type { Shard } from '../../../transfer/live/shard.ts';
@@ -113,7 +112,7 @@ export class Watch {
     const invalidations = opened instanceof ReplyError ? undefined : opened;
     if (opened instanceof ReplyError) {
       const reply = `${formatAddress(shard.address)} replied: ${opened.message.replace(/,? with args.*/s, '')}`;
-      if (isUnavailable(opened.message)) throw new ConnectionLost(reply);
+      if (opened.isPassing) throw new NotNow(reply);
       this.refusal ??= reply;
     }
     if (this.#isClosed) invalidations?.close();
