@@ -69,6 +69,16 @@ const searches = {
     does: 'causes one to three faults, follows the advice of trib check, and counts the keys',
     args: '[RUNS [SEED [SERVER]]]',
   },
+  pairs: {
+    does: 'runs each command that changes a cluster right after each other one, on servers with their default settings',
+    env: { TRIB_PAIRS: 'all' },
+    vitest: ['--project', 'servers', 'test/e2e/clusters/back-to-back'],
+  },
+  creates: {
+    does: 'creates 500 clusters with replicas, five at a time',
+    env: { TRIB_CREATES: '500' },
+    vitest: ['--project', 'servers', 'test/e2e/clusters/back-to-back', '-t', 'create succeeds'],
+  },
   patches: {
     does: 'installs early patch levels of Redis and Valkey, and runs every command on a cluster of each',
     install: ['--early'],
@@ -81,7 +91,7 @@ const searches = {
     vitest: ['test/protocol/rdb/collections.'],
   },
   refusals: {
-    does: 'makes each command of each operation fail on each node: denied once, for good, and with a lost reply',
+    does: 'makes each command of each operation fail on each node: denied once, for good, with a lost reply, LOADING and BUSY',
     env: { TRIB_REFUSALS: 'all' },
     vitest: ['test/refusals/'],
   },

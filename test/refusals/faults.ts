@@ -1,12 +1,35 @@
 /** Makes one command that a client sends to a bundled node in this process fail, and records which commands arrive. */
 import type { Client } from '../../src/node/clients/client.ts';
 import { HELD } from '../../src/node/commands/dispatch/dispatcher.ts';
+import { flagBits } from '../../src/node/commands/table/table.ts';
 import { Interceptor } from '../../src/testing/in-process/interceptor.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 
-/** "denied": NOPERM once. "revoked": NOPERM from then on. "lost": executed, but the connection closes before the reply. */
-export const faults = ['denied', 'revoked', 'lost'] as const;
+/**
+ * "denied": NOPERM once. "revoked": NOPERM from then on. "lost": executed, but the connection closes before the reply.
+ * "loading" and "busy": that reply once, to a command that a server in this state refuses.
+ */
+export const faults = ['denied', 'revoked', 'lost', 'loading', 'busy'] as const;
 export type Fault = (typeof faults)[number];
+
+const putOff = {
+  loading: { reply: 'LOADING Redis is loading the dataset in memory', unless: 'loading' },
+  busy: {
+    reply: 'BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.',
+    unless: 'allow_busy',
+  },
+} as const;
+
+/** The operation must not notice it. */
+export const isPassing = (fault: Fault | undefined): fault is keyof typeof putOff =>
+  fault === 'loading' || fault === 'busy';
+
+/** The flags of the commands that nodes have got, by the name in a `Point`. */
+const flagsOf = new Map<string, number>();
+
+export function canStrike({ command, fault }: Point & { readonly fault: Fault }): boolean {
+  return !isPassing(fault) || ((flagsOf.get(command) ?? 0) & flagBits[putOff[fault].unless]) === 0;
+}
 
 /** The `turn`-th time, from 1, that the node with this index gets the command. */
 export interface Point {
@@ -82,6 +105,8 @@ export function enableFaults(): () => void {
       const command = lookup(argv);
       const name = command?.fullName ?? '';
       const fault = held.delete(session) ? undefined : watch?.saw(port, nameOf(name, argv));
+      flagsOf.set(nameOf(name, argv), command?.bits ?? 0);
+      if (isPassing(fault)) return dispatcher.fail(session, command, putOff[fault].reply);
       if (fault === 'denied' || fault === 'revoked')
         return dispatcher.fail(
           session,

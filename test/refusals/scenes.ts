@@ -209,15 +209,21 @@ function sentinelsWith(isChosen: boolean) {
   };
 }
 
-export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>> = {
-  async create(onEnd) {
-    const cluster = await startCluster({ masters: 0, spares: 6, config });
+function createWith(serving: Pick<trib.CreateOptions, 'serveAtOnce' | 'waitServing'>) {
+  return async (onEnd: Cleanup): Promise<Scene> => {
+    const cluster = await startCluster({ masters: 0, spares: 6, config: config });
     onEnd(() => cluster.stop());
     const nodes = cluster.spares;
     return {
       nodes,
       begin: (options) =>
-        trib.create({ ...options, nodes: nodes.map(addressOf), replicas: 1, waitServing: true }),
+        trib.create({
+          ...options,
+          joinTimeoutMs: 10_000,
+          nodes: nodes.map(addressOf),
+          replicas: 1,
+          ...serving,
+        }),
       async expectDone() {
         const lines = await Promise.all(nodes.map(ownLine));
         expect(lines.filter((line) => /master.* connected \d+-\d+$/.test(line))).toHaveLength(3);
@@ -226,7 +232,13 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       },
       lostKeys: async () => [],
     };
-  },
+  };
+}
+
+/** Unless its name says otherwise, an operation has the defaults of the command line. */
+export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>> = {
+  create: createWith({ serveAtOnce: true }),
+  'create without a hand-over': createWith({ waitServing: true }),
   async 'add-node as a master'(onEnd) {
     const { scene, seeds, spare, cluster } = await startShards(onEnd, true);
     return scene(
@@ -258,13 +270,13 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
   async 'del-node'(onEnd) {
     const { scene, seeds, replica, expectGone } = await startShards(onEnd);
     const { id } = replica;
-    const request = () => ({ nodeId: id, drain: false, options: moveOptions('migrate') });
+    const request = () => ({ nodeId: id, drain: false, options: moveOptions('auto') });
     return scene(
       (options) => trib.delNode({ ...options, seeds, request }),
       () => expectGone(replica, id),
     );
   },
-  async 'del-node --drain'(onEnd) {
+  async 'del-node --drain with MIGRATE'(onEnd) {
     const { scene, seeds, small, expectGone, expectEmptied } = await startShards(onEnd);
     const { id } = small;
     const request = () => ({ nodeId: id, drain: true, options: moveOptions('migrate') });
@@ -289,7 +301,7 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       weights,
       thresholdPercent: 0,
       useEmptyMasters: false,
-      options: moveOptions('migrate'),
+      options: moveOptions('auto'),
     });
     return scene(
       (options) => trib.rebalance({ ...options, seeds, request }),
@@ -316,7 +328,7 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       })),
     };
     return scene(
-      (options) => trib.applyLayout({ ...options, layout, allowFewMasters: true }),
+      (options) => trib.applyLayout({ ...options, layout, allowFewMasters: true, serveAtOnce: true }),
       async () => {
         await expectEmptied();
         for (const node of nodes)

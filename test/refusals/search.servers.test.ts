@@ -1,11 +1,11 @@
 /**
  * Makes each command of each operation that changes servers fail in turn. No run may succeed unless its result is right,
- * and none may lose a key without saying so. The server tier runs a sample, `npm run test:long -- refusals` all.
+ * none may lose a key without saying so, and all must outlast LOADING and BUSY. The server tier runs a sample, `npm run test:long -- refusals` all.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import { runToEnd } from '../engine/scene.ts';
-import { enableFaults, type Fault, faults, type Point, Watch } from './faults.ts';
+import { canStrike, enableFaults, type Fault, faults, isPassing, type Point, Watch } from './faults.ts';
 import { type Scene, scenes } from './scenes.ts';
 
 const isAll = process.env['TRIB_REFUSALS'] === 'all';
@@ -31,6 +31,7 @@ async function run(start: Start, failure?: Failure): Promise<{ watch: Watch; cod
       ({ code, text } = await runToEnd(scene.begin(options)).finally(() => watch.end()));
       // A lost reply also closes the connection of the test.
       for (const node of scene.nodes) await node.call('PING').catch(() => {});
+      if (isPassing(failure?.fault)) expect(code).toBe(0);
       if (code === 0) await scene.expectDone();
       const lost = await scene.lostKeys(code !== 0);
       if (code === 0 || !/\b(?:are|is|may be) (?:lost|missing)\b/.test(text)) expect(lost).toEqual([]);
@@ -52,7 +53,7 @@ async function search(name: string, start: Start): Promise<void> {
     .flatMap((point) => faults.map((fault) => ({ ...point, fault })))
     // At its last turn, a command that is denied once is denied for good.
     .filter(({ fault, isLast }) => fault !== 'revoked' || !isLast)
-    .filter((failure) => only.test(describe(failure)));
+    .filter((failure) => canStrike(failure) && only.test(describe(failure)));
   const random = seededRandom(sampleSeed);
   // The number of a last turn depends on timing.
   const first = all.filter(({ turn }) => turn === 1);

@@ -3,7 +3,7 @@
  * first evictions and at keys that do not arrive, and remembers which keys a failover could lose.
  */
 
-import { ConnectionLost, ifFailed } from '../../client/command.ts';
+import { ifFailed, NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { isNearLimit, type Memory, memoryOf } from '../../cluster/memory.ts';
@@ -202,8 +202,7 @@ export class TargetGuard {
     const check = async ({ count }: Attempt): Promise<boolean> => {
       if (count > 1) await within(clock, reportAfterMs, this.check());
       if (isReady()) return true;
-      if (lost?.signal.aborted === true)
-        throw new ConnectionLost(`The move to ${name} was ended by a failover.`);
+      if (lost?.signal.aborted === true) throw new NotNow(`The move to ${name} was ended by a failover.`);
       // Batches that are still on their way are not the fault of a replica.
       const isBehind = this.#pending.some(({ offset }) => offset !== undefined);
       behindSinceMs = isBehind ? (behindSinceMs ?? this.#nowMs) : undefined;

@@ -165,9 +165,9 @@ function firstPortion(
 
 /** Retries while the target does not know of an earlier change of owners yet. */
 function whenTargetAgrees({ clock }: StepContext, migrate: () => Promise<void>): Promise<void> {
-  const isTemporary = (error: unknown): error is AtomicMigrationFailed =>
+  const isEarly = (error: unknown): error is AtomicMigrationFailed =>
     error instanceof AtomicMigrationFailed && disagreesAboutOwner(error.failure.reason);
-  return retry(migrate, { clock, timeoutMs: gossipMs, pauseMs: gossipPauseMs, isTemporary });
+  return retry(migrate, { clock, timeoutMs: gossipMs, pauseMs: gossipPauseMs, isTemporary: isEarly });
 }
 
 /** Cancels a migration to a failed master. Throws a TribError ("unsafe") for any other. */

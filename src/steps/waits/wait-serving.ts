@@ -3,13 +3,11 @@
  * master. A new master refuses clients for its node timeout (at most 5 s).
  */
 
-import { mergeViews } from '../../cluster/merge.ts';
-import { missingFor } from '../../cluster/readiness.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
 import type { WaitServing } from '../../plan/plan.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 
 export async function waitServing({ nodes }: WaitServing, context: StepContext): Promise<'done' | 'already'> {
@@ -20,7 +18,11 @@ export async function waitServing({ nodes }: WaitServing, context: StepContext):
   return waitFor(context, giveUp, async () => {
     const views = await tryAskNodes(context.pool, nodes);
     if (typeof views === 'string') return views;
-    const topology = mergeViews(views[0]?.address as Address, views);
-    return [...missingFor('ok', topology), ...missingFor('replicas', topology)][0];
+    const refusing = views.find(({ state }) => state === 'fail');
+    if (refusing !== undefined) return `${formatAddress(refusing.address)} still refuses clients`;
+    const unlinked = views.find(({ masterLinkUp }) => masterLinkUp === false);
+    if (unlinked !== undefined)
+      return `${formatAddress(unlinked.address)} is not connected to its master yet`;
+    return undefined;
   });
 }

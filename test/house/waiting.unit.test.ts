@@ -1,0 +1,31 @@
+/** Only the client decides which failures pass. */
+import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { expect, it } from 'vitest';
+import { files, folderOf, src } from './folders.ts';
+
+/** The files of the administrator outside these folders whose code matches. */
+function matching(pattern: RegExp, ...allowed: string[]): string[] {
+  const codeOf = (file: string): string =>
+    readFileSync(file, 'utf8').replaceAll(/\/\*.*?\*\/|\/\/.*?\n/gs, '');
+  return files
+    .filter((file) => !['node', 'testing', ...allowed].includes(folderOf(file)) && pattern.test(codeOf(file)))
+    .map((file) => relative(src, file).replaceAll('\\', '/'));
+}
+
+it('finds the replies LOADING and BUSY in one file', () => {
+  expect(matching(/\b(LOADING|BUSY|MASTERDOWN)\b/)).toEqual(['protocol/text/server-replies.ts']);
+  expect(matching(/\b(stateIn|isRefusedForNow)\(/, 'protocol')).toEqual(['client/command.ts']);
+});
+
+it('has one definition of a temporary failure', () => {
+  expect(matching(/\b(?:function|const) is(?:Temporary|Transient|Passing)\w*\b/)).toEqual([
+    'client/command.ts',
+  ]);
+});
+
+it('makes up no lost connection to get another attempt', () => {
+  // These add a hint to a connection that was lost.
+  const rewording = ['transfer/live/find-in-cluster.ts', 'transfer/live/find-server.ts'];
+  expect(matching(/new ConnectionLost\(/, 'client').sort()).toEqual(rewording);
+});
