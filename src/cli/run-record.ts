@@ -1,8 +1,10 @@
 /** Records the progress of an operation, to report what is left and how to continue if it ends early. */
 
+import { seedsOf } from '../cluster/remedy.ts';
 import type { Topology } from '../cluster/topology.ts';
 import type { Finished, TribEvent } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
+import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
 import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
@@ -47,6 +49,7 @@ export class RunRecord {
   topology: Topology | undefined;
   #plan: Plan | undefined;
   #began = false;
+  #hasMoved = false;
   finished: Finished | undefined;
 
   constructor(planFile: string | undefined, session: Session, journal: Journal, texts?: StopTexts) {
@@ -65,6 +68,7 @@ export class RunRecord {
         break;
       case 'step-started':
         this.#began = true;
+        this.#hasMoved ||= event.step.kind === 'move-slots';
         break;
       case 'step-finished':
         this.#finishedSteps.add(event.index);
@@ -134,8 +138,12 @@ export class RunRecord {
     if (this.topology !== undefined && isBlank(this.topology)) return error;
     const { left } = this;
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
+    // A move that could still ask both masters has said which slots are open.
+    const isUnknown =
+      this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0 && !/\bopen\b/.test(error.hint ?? '');
     const hint = [
       error.hint,
+      isUnknown ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}` : undefined,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
       ...(isOutdated(error) ? [] : this.howToContinue(left, 'To continue once the cause is removed')),

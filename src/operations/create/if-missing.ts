@@ -1,5 +1,6 @@
 /** Runs `trib create --if-not-exists`: creates the cluster, finishes it, or waits until the existing one is ready. */
 
+import { NotNow } from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
@@ -41,7 +42,9 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
   const { clock, pool, joinTimeoutMs } = context;
   for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
-    const { nodes } = await surveyEach(pool, wanted.addresses);
+    const { nodes } = await surveyEach(pool, wanted.addresses).catch((error: unknown) => {
+      throw error instanceof NotNow ? notReady({ reasons: [error.message] }, joinTimeoutMs) : error;
+    });
     const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
     if (obstacles === undefined) return;
     const [example = ''] = obstacles.reasons;

@@ -25,7 +25,7 @@ import { dialectFor, fallBackToMigrate, moveAtomically } from './move-atomically
 import { moveStages } from './move-stages.ts';
 import { chooseDecoyOwner, clearStaleBits } from './redis70-stale-claims.ts';
 import { openSlots } from './set-slot.ts';
-import { stopMove, withOpenSlots } from './stop.ts';
+import { stopMove } from './stop.ts';
 
 type Outcome = 'done' | 'already' | MoveSlots;
 
@@ -71,9 +71,9 @@ async function refuseUnlessReturned(
   step: MoveSlots,
   context: StepContext,
 ): Promise<void> {
-  const isBack = error instanceof ConnectionLost && (await bothAnswer(step, context));
-  if (error instanceof ConnectionLost && !isBack) throw withOpenSlots(error, step, undefined);
-  if (!isBack || returns > maxReturns) throw await stopMove(step, error, context);
+  if (!(error instanceof ConnectionLost)) throw await stopMove(step, error, context);
+  if (!(await bothAnswer(step, context))) throw error;
+  if (returns > maxReturns) throw await stopMove(step, error, context);
 }
 
 async function bothAnswer({ source, target }: MoveSlots, context: StepContext): Promise<boolean> {

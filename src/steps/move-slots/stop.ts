@@ -16,34 +16,30 @@ import { SetSlotNotReplicated, sendAll, setSlots, setStable } from '../../transf
 
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
-  return withOpenSlots(error, step, await closeUntouched(step, error, context).catch(ifFailed(undefined)));
-}
-
-/** `open`: undefined if unknown. */
-export function withOpenSlots(
-  error: TribError,
-  step: MoveSlots,
-  open: readonly number[] | undefined,
-): TribError {
-  if (open?.length === 0) return error;
+  const open = await closeUntouched(step, error, context).catch(ifFailed(undefined));
+  if (open === undefined) return error;
   const source = formatAddress(step.source.address);
   const state =
-    open === undefined
-      ? `Slots may still be open; see ${advice`trib check ${source}`}`
+    open.length === 0
+      ? 'No slot of this move is open.'
       : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: ${advice`trib fix ${source} --roll-back`}`;
   const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
   return new TribError(error.code, error.message, { hint, cause: error });
 }
 
-/** Returns the slots that stay open. */
-async function closeUntouched(step: MoveSlots, error: TribError, { pool }: StepContext): Promise<number[]> {
+/** Returns the slots that stay open; undefined if an end has failed over. */
+async function closeUntouched(
+  step: MoveSlots,
+  error: TribError,
+  { pool }: StepContext,
+): Promise<number[] | undefined> {
   const [source, target] = [pool.at(step.source), pool.at(step.target)];
   const [giver, taker, info] = await Promise.all([
     fetchOwnNode(source),
     fetchOwnNode(target),
     target.callOrFail(['INFO', 'server']),
   ]);
-  if (!isMaster(giver) || !isMaster(taker)) return [];
+  if (!isMaster(giver) || !isMaster(taker)) return undefined;
   const [planned, owned] = [SlotSet.fromRanges(step.slots), SlotSet.fromRanges(giver.slots)];
   const open = taker.importing
     .filter(({ slot, nodeId }) => nodeId === step.source.id && planned.has(slot) && owned.has(slot))
