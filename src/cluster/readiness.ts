@@ -63,14 +63,14 @@ export function missingFor(condition: Condition, topology: Topology, goals: Goal
  */
 export function stillPassing(topology: Topology): string[] {
   const { partitions, memberships } = findSides(topology);
-  const spreads = isPropagating(topology) && partitions.length === 1;
+  if (partitions.length > 1) return [];
   const isWhole = topology.nodes.every(({ view }) => view !== undefined) && memberships.length === 1;
   // A new master refuses clients for its node timeout. If all nodes refuse them, waiting does not help.
   const isServed = viewsOf(topology).some(({ state }) => state === 'ok');
   return [
     ...(isWhole ? [...strangers(topology), ...differingRoles(topology)] : []),
     ...(isWhole && isServed ? refusals(topology) : []),
-    ...(spreads ? ['the nodes disagree about the owners of slots'] : []),
+    ...(isPropagating(topology) ? ['the nodes disagree about the owners of slots'] : []),
   ];
 }
 

@@ -12,7 +12,7 @@ import type { Address } from '../protocol/text/addresses.ts';
 import { type SurveyOptions, survey } from '../survey/survey.ts';
 
 /** Changes propagate within one or two node timeouts; a longer disagreement does not resolve itself. */
-const propagationMs = 10_000;
+export const propagationMs = 10_000;
 
 /** How long a command that may be the way out of an outage waits for a node that loads or is busy. */
 export const outageWaitMs = 2000;
@@ -22,6 +22,8 @@ export interface Settling {
   readonly whyUnsettled?: (topology: Topology, elapsedMs: number) => readonly string[];
   /** How long to wait for nodes that load or are busy. Default: the join timeout. */
   readonly loadingMs?: number;
+  /** Default: the usual time of gossip. */
+  readonly timeoutMs?: number | undefined;
   readonly parts?: SurveyOptions;
 }
 
@@ -29,7 +31,7 @@ export interface Settling {
 export async function surveySettled(
   context: Context,
   seeds: readonly Address[],
-  { whyUnsettled, loadingMs = context.joinTimeoutMs, parts }: Settling = {},
+  { whyUnsettled, timeoutMs = propagationMs, loadingMs = context.joinTimeoutMs, parts }: Settling = {},
 ): Promise<Topology> {
   const { pool, clock, signal, joinTimeoutMs } = context;
   const ask = async ({ elapsedMs }: Attempt) => {
@@ -37,7 +39,7 @@ export async function surveySettled(
     const loading = elapsedMs < loadingMs ? loadingMasters(topology) : [];
     const reasons = [
       ...loading.map((node) => `${nameOfNode(node)} ${describeState(topology, node)}`),
-      ...(elapsedMs < propagationMs ? stillPassing(topology) : []),
+      ...(elapsedMs < timeoutMs ? stillPassing(topology) : []),
       ...(whyUnsettled?.(topology, elapsedMs) ?? []),
     ];
     return { topology, reasons };

@@ -6,21 +6,21 @@
  * older data.
  */
 
-import { isFailing } from '../cluster/merge.ts';
-import { lineIn, type NodeView } from '../cluster/topology.ts';
-import { joinLimits, type StepContext, stillWaiting, waitFor } from '../context/context.ts';
+import { missingLinks } from '../cluster/links.ts';
+import type { NodeView } from '../cluster/topology.ts';
+import { joinLimits, type StepContext } from '../context/context.ts';
+import { groupBy } from '../core/collections.ts';
 import { Interrupted, TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
-import { type NodeRef, nameOfRef } from '../plan/plan.ts';
+import type { NodeRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
 import { tryAskNodes } from '../survey/ask-node.ts';
 import { isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { sendMeets } from './meet/run.ts';
+import { untilLinked } from './meet/wait-joined.ts';
 
-/** Interval after which unfinished handshakes are started again. */
-const repeatAfterMs = 1000;
 /** MEET commands per node and round; in large clusters gossip distributes the other addresses. */
 const maxMeetings = 16;
 /** For this time after a FORGET, newer servers tell each other to forget the node again. */
@@ -57,45 +57,31 @@ async function connectAll(
   holdMs: number,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  let nextMeetMs = 0;
   let apartMs = 0;
-  const giveUp = (reason: string) =>
-    new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
-      hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
-    });
-  return waitFor(context, giveUp, async ({ elapsedMs }) => {
-    const views = await tryAskNodes(context.pool, nodes);
-    if (typeof views === 'string') return views;
-    const apart = views.map((view) => nodes.filter(({ id }) => id !== view.id && !reaches(view, id)));
-    const index = apart.findIndex(({ length }) => length > 0);
-    const [from, to] = [nodes[index], apart[index]?.[0]];
-    if (from === undefined || to === undefined)
-      return elapsedMs - apartMs >= holdMs ? undefined : 'a forgotten node may still be banned';
-    apartMs = elapsedMs;
-    const reason = `${nameOfRef(from)} does not reach ${nameOfRef(to)} (bus port ${to.busPort}) yet`;
-    stillWaiting(context, reason, apart.flat().length);
-    if (elapsedMs >= nextMeetMs) {
-      nextMeetMs = elapsedMs + repeatAfterMs;
-      await sendMeets(
-        nodes.flatMap((node, at) =>
-          (apart[at] ?? [])
-            .filter(({ id }) => !hasLink(views[at], id))
-            .slice(0, maxMeetings)
-            .map((other) => [node, other] as const),
-        ),
+  return untilLinked(context, {
+    async find(elapsedMs) {
+      const views = await tryAskNodes(context.pool, nodes);
+      if (typeof views === 'string') return views;
+      const missing = nodes.flatMap((node, index) => missingLinks(views[index] as NodeView, node, nodes));
+      if (missing.length > 0) apartMs = elapsedMs;
+      return missing.length > 0 || elapsedMs - apartMs >= holdMs
+        ? missing
+        : 'a forgotten node may still be banned';
+    },
+    meet(missing) {
+      const byNode = groupBy(
+        missing.filter(({ why }) => why !== 'failing'),
+        ({ from }) => from,
+      );
+      const some = [...byNode.values()].flatMap((links) => links.slice(0, maxMeetings));
+      return sendMeets(
+        some.map(({ from, to }) => [from, to]),
         context,
       );
-    }
-    return reason;
+    },
+    giveUp: ([reason]) =>
+      new TribError('timeout', `The nodes have not reconnected: ${reason}.`, {
+        hint: 'Use addresses at which the nodes reach each other, including their bus ports (usually the port + 10000). A failed master is accepted again after twice the node timeout; then run trib fix again.',
+      }),
   });
-}
-
-function hasLink(view: NodeView | undefined, id: string): boolean {
-  return view !== undefined && lineIn(view, id)?.linkState === 'connected';
-}
-
-/** Connected, and not marked as failing. */
-function reaches(view: NodeView, id: string): boolean {
-  const line = lineIn(view, id);
-  return line?.linkState === 'connected' && !isFailing(line);
 }

@@ -2,7 +2,7 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { isFailing } from '../../cluster/merge.ts';
+import { describeLink, missingLinks } from '../../cluster/links.ts';
 import { isAlone } from '../../cluster/node-state.ts';
 import { missingFor, whyBehind } from '../../cluster/readiness.ts';
 import {
@@ -62,7 +62,7 @@ export function whyNotReady(
 ): string[] {
   const mustServe = request.serveAtOnce === true || request.waitServing;
   return [
-    ...(mustServe ? missingFor('ok', cluster, new Map()) : []),
+    ...(mustServe ? missingFor('ok', cluster) : []),
     ...given.flatMap((node) => whyApart(node, given) ?? []),
     ...given.flatMap((node) => {
       if (!request.waitServing || node.masterId === undefined) return [];
@@ -82,12 +82,10 @@ function whyApart(node: ClusterNode, given: readonly ClusterNode[]): string | un
   const { view } = node;
   const name = nameOfNode(node);
   if (view === undefined) return `${name} does not answer`;
-  for (const other of given) {
-    const line = lineIn(view, other.id);
-    if (line?.linkState !== 'connected' || isFailing(line))
-      return `${name} is not connected to ${nameOfNode(other)}`;
-    if (line.masterId !== other.masterId) return `${name} does not know the role of ${nameOfNode(other)}`;
-  }
+  const [missing] = missingLinks(view, node, given);
+  if (missing !== undefined) return describeLink(missing);
+  const misjudged = given.find((other) => lineIn(view, other.id)?.masterId !== other.masterId);
+  if (misjudged !== undefined) return `${name} does not know the role of ${nameOfNode(misjudged)}`;
   const unassigned = SLOT_COUNT - countSlots(view.lines.flatMap(({ slots }) => slots));
   return unassigned > 0 ? `${name} knows no master for ${counted(unassigned, 'slot')}` : undefined;
 }

@@ -32,7 +32,7 @@ const maxSlotsNamed = 5;
 export function rebalance(options: RebalanceOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     // Include a master that was added a moment ago.
-    const topology = await surveySettled(context, options.seeds);
+    const topology = await surveySettled(context, options.seeds, { timeoutMs: options.joinTimeoutMs });
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const asked = await withIds(await options.request(topology), topology, context);
     const idle = topology.nodes.filter(({ id, role }) => role !== 'master' && asked.weights.has(id));

@@ -6,7 +6,7 @@ import { inOrder, type Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
-import { surveySettled } from '../../engine/settle.ts';
+import { propagationMs, surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { planRestart } from './plan.ts';
 
@@ -22,7 +22,10 @@ export interface RestartOptions extends SeededOptions {
 export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void> {
   return withContext(options, async function* (context) {
     const topology = await surveySettled(context, options.seeds, {
-      whyUnsettled,
+      whyUnsettled: (now, elapsedMs) =>
+        elapsedMs < (options.joinTimeoutMs ?? propagationMs)
+          ? whyUnsettled(now)
+          : copiesUnderWay(now, now.nodes),
       parts: { settings: true, migrations: true },
     });
     yield { type: 'surveyed', topology };
@@ -37,12 +40,9 @@ export function restart(options: RestartOptions): AsyncGenerator<TribEvent, void
 }
 
 /** Waits for the replicas of a new cluster to connect and for new roles to propagate, but not for a repair. */
-function whyUnsettled(topology: Topology, elapsedMs: number): string[] {
+function whyUnsettled(topology: Topology): string[] {
   const needsRepair = topology.nodes.some(
     ({ view, migrating }) => view === undefined || migrating.length > 0,
   );
-  if (needsRepair) return [];
-  return elapsedMs < 10_000
-    ? [whyUnsteady(topology) ?? []].flat()
-    : copiesUnderWay(topology, topology.nodes, elapsedMs);
+  return needsRepair ? [] : [whyUnsteady(topology) ?? []].flat();
 }
