@@ -4,7 +4,7 @@
  */
 import { type Clock, delay } from '../core/clock.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { type Command, type EncodedCommands, nameOf, type Reply, ReplyError } from './command.ts';
+import { type Command, type EncodedCommands, type Reply, ReplyError } from './command.ts';
 
 export interface WaitingOptions {
   readonly clock: Clock;
@@ -66,8 +66,9 @@ export function isWaitedFor(reply: unknown): reply is ReplyError {
   return reply instanceof ReplyError && (reply.state === 'loading' || reply.state === 'busy');
 }
 
+/** Matches the first three words of a command. */
 const changesNothing =
-  /^(?:ASKING|DBSIZE|DUMP|EXISTS|INFO|MEMORY|MULTI|PEXPIRETIME|PING|PTTL|SCAN|TIME|TYPE|(?:ACL|CLIENT) LIST|CONFIG GET|CLUSTER (?:INFO|NODES|\w+KEYSINSLOT))$/;
+  /^(?:ASKING|DBSIZE|DUMP|EXISTS|INFO|MEMORY|MULTI|PEXPIRETIME|PING|PTTL|SCAN|TIME|TYPE|(?:ACL|CLIENT) LIST|CONFIG GET|CLUSTER (?:INFO|NODES|\w+KEYSINSLOT|GETSLOTMIGRATIONS|MIGRATION STATUS))(?: |$)/;
 
 /**
  * The refusal for which a request is sent again. It is repeated as a whole, and so only if that does not execute a
@@ -84,7 +85,7 @@ export function reasonToResend(
     if (isWaitedFor(reply)) return true;
     if ('bytes' in commands) return false;
     const isQueued = commands[0]?.[0] === 'MULTI' && /^QUEUED$|\bEXECABORT\b/.test(String(reply));
-    return isQueued || changesNothing.test(nameOf(commands[index] ?? []));
+    return isQueued || changesNothing.test(commands[index]?.slice(0, 3).join(' ') ?? '');
   };
   return replies.every(hadNoEffect) ? refusal : undefined;
 }

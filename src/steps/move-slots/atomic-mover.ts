@@ -5,6 +5,7 @@
 
 import { type Command, ifFailed, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
+import { isWaitedFor } from '../../client/waiting.ts';
 import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
 import { within } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -85,7 +86,8 @@ export class AtomicMover {
     const [before, started, after] = await this.#starter.pipeline([this.#list, command, this.#list]);
     if (started instanceof ReplyError) throw migrationDenied(this.#ends, slots, started.message);
     const known = new Set(this.#ownOf(before).map(({ id }) => id));
-    const migration = this.#ownOf(after).find(
+    const listed = isWaitedFor(after) ? await this.#listAt(this.#starter) : after;
+    const migration = this.#ownOf(listed).find(
       ({ id, slots: its }) => !known.has(id) && its[0]?.first === slots[0]?.first,
     );
     if (migration === undefined)
