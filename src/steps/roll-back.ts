@@ -22,7 +22,7 @@ import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../survey/cluster
 import { SizeGuard } from '../transfer/migrate/size-guard.ts';
 import { SlotDrainer } from '../transfer/migrate/slot-drainer.ts';
 import { targetForSource } from '../transfer/migrate/target-for-source.ts';
-import { refuseAny, sendAll, sendUntilReplicated, setSlots, setStable } from '../transfer/slot-commands.ts';
+import { refuseAny, sendAll, sendInOrder, setSlots, setStable } from '../transfer/slot-commands.ts';
 import { StuckSlot } from '../transfer/stuck-slot.ts';
 import { whyLeft } from './gather-keys.ts';
 
@@ -115,7 +115,7 @@ async function sendWithoutOutage(owner: NodeClient, commands: readonly Command[]
     ['CONFIG', 'SET', fullCoverage, 'no'],
     ['CONFIG', 'SET', fullCoverage, 'yes'],
   ];
-  const replies = await sendUntilReplicated(owner, [off, ...commands, on]);
+  const replies = await sendInOrder(owner, [off, ...commands, on]);
   refuseAny(owner, commands, replies.slice(1));
   // A user who may not change the setting can still roll back.
   if (!(replies[0] instanceof ReplyError)) refuseAny(owner, [on], replies.slice(-1));

@@ -2,12 +2,18 @@
 
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { isWaitedFor } from '../client/waiting.ts';
 import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { MoveSlots } from '../plan/plan.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
-import { isNotMasterError, isNotReplicated, replicatesSetSlot } from '../protocol/text/server-replies.ts';
+import {
+  isNotMasterError,
+  isNotReplicated,
+  ownsSlotAlready,
+  replicatesSetSlot,
+} from '../protocol/text/server-replies.ts';
 
 type State = 'IMPORTING' | 'MIGRATING' | 'NODE';
 
@@ -23,7 +29,20 @@ export function setStable(slots: readonly number[]): Command[] {
 
 /** Sends repeatable commands that must all succeed. Throws a TribError ("unsafe" if the node is a replica). */
 export async function sendAll(client: NodeClient, commands: readonly Command[]): Promise<void> {
-  refuseAny(client, commands, await sendUntilReplicated(client, commands));
+  refuseAny(client, commands, await sendInOrder(client, commands));
+}
+
+/** From the first command that the node puts off, those that have not succeeded are sent again, one at a time. */
+export async function sendInOrder(client: NodeClient, commands: readonly Command[]): Promise<Reply[]> {
+  const replies = await sendUntilReplicated(client, commands, 0);
+  for (let at = replies.findIndex(isWaitedFor); at >= 0 && at < commands.length; at++) {
+    if (!(replies[at] instanceof ReplyError)) continue;
+    const [reply = null] = await sendUntilReplicated(client, commands.slice(at, at + 1));
+    // IMPORTING only prepares the NODE behind it, which has been executed then.
+    replies[at] = reply instanceof ReplyError && ownsSlotAlready(reply.message) ? null : reply;
+    if (replies[at] instanceof ReplyError) break;
+  }
+  return replies;
 }
 
 /**
@@ -68,9 +87,10 @@ const maxTries = 4;
 export async function sendUntilReplicated(
   client: NodeClient,
   commands: readonly Command[],
+  waitMs?: number,
 ): Promise<Reply[]> {
   for (let tries = 1; ; tries++) {
-    const replies = await client.pipeline(commands, { repeatable: true });
+    const replies = await client.pipeline(commands, { repeatable: true, waitMs });
     if (tries === maxTries || !replies.some(lacksReplicas)) return replies;
   }
 }

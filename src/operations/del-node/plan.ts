@@ -5,6 +5,7 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
+import { describeState } from '../../cluster/node-state.ts';
 import { argumentFor, seedsOf } from '../../cluster/remedy.ts';
 import { homeFor } from '../../cluster/replica-homes.ts';
 import {
@@ -135,7 +136,7 @@ export function refuseLoss(topology: Topology, leaving: ClusterNode, slotsAreMov
   if (leaving.slotCount > 0 && leaving.view === undefined) {
     throw new TribError(
       'unsafe',
-      `[ERR] Node ${name} does not answer and still owns ${counted(leaving.slotCount, 'slot')}.`,
+      `[ERR] Node ${name} ${leaving.refusal === undefined ? 'does not answer' : describeState(topology, leaving)} and still owns ${counted(leaving.slotCount, 'slot')}.`,
       {
         hint: explain(findProblems(topology)),
       },

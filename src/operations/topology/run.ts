@@ -44,11 +44,11 @@ export interface ApplyLayoutOptions extends Omit<CreateFromOptions, 'ifNotExists
 
 /** Changes nothing. Ends with a "finished" event; `ok` if nothing differs. Throws a TribError. */
 export function diff(options: LayoutOptions): AsyncGenerator<TribEvent, void> {
-  return withContext(options, async function* ({ pool, elapsedMs }) {
-    const found = await surveyLayout(pool, options.layout);
+  return withContext(options, async function* (context) {
+    const found = await surveyLayout(context, options.layout);
     const comparison = yield* compare(options.layout, found);
     const ok = comparison.differences.length === 0;
-    yield finishedWithoutMoves('diff', ok, elapsedMs());
+    yield finishedWithoutMoves('diff', ok, context.elapsedMs());
   });
 }
 
@@ -69,7 +69,7 @@ export function createFrom(options: CreateFromOptions): AsyncGenerator<TribEvent
       );
       return;
     }
-    const found = await surveyLayout(context.pool, layout);
+    const found = await surveyLayout(context, layout);
     if (found.cluster === undefined) {
       yield* make(found, context);
       return;
@@ -93,7 +93,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
   const { layout, prune = false, moveOptions = defaultMoveOptions } = options;
   return withContext(options, async function* (context) {
     await waitForNodes(addressesIn(layout), context);
-    const found = await surveyLayout(context.pool, layout);
+    const found = await surveyLayout(context, layout);
     if (found.cluster === undefined) {
       yield* make(found, context);
       return;
@@ -104,7 +104,7 @@ export function applyLayout(options: ApplyLayoutOptions): AsyncGenerator<TribEve
     const finished = yield* runPlan(plan, cluster, context);
     if (finished.outcome === 'done' && plan.steps.length > 0) {
       const pool = context.pool.withoutRetries();
-      const now = await surveyLayout(pool, layout).finally(() => pool.close());
+      const now = await surveyLayout({ ...context, pool }, layout).finally(() => pool.close());
       yield* compare(layout, now);
     }
     yield finished;

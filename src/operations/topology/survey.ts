@@ -8,13 +8,14 @@ import type { ClientPool } from '../../client/pool.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { isSettled } from '../../cluster/merge.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
+import type { Context } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { messageOf, TribError } from '../../core/errors.ts';
+import { surveySettled } from '../../engine/settle.ts';
 import { refuseSameIds } from '../../plan/same-ids.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { findNodeAt } from '../../survey/ask-node.ts';
 import { atAddress } from '../../survey/named-node.ts';
-import { survey } from '../../survey/survey.ts';
 import { newcomerOf } from '../add-node/newcomer.ts';
 import type { Found } from './plan-roster.ts';
 
@@ -22,7 +23,8 @@ import type { Found } from './plan-roster.ts';
  * Throws a TribError: "unsafe" if they belong to several clusters, "usage" if one is listed with two addresses, and
  * others.
  */
-export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise<Found> {
+export async function surveyLayout(context: Context, { nodes }: Layout): Promise<Found> {
+  const { pool } = context;
   const answers = await Promise.all(nodes.map(({ address }) => ask(pool, address)));
   const views = answers.filter((answer) => 'id' in answer);
   const silences = answers.filter((answer) => 'reason' in answer);
@@ -34,10 +36,10 @@ export async function surveyLayout(pool: ClientPool, { nodes }: Layout): Promise
   const cluster =
     members.length === 0
       ? undefined
-      : await survey(
-          pool,
+      : await surveySettled(
+          context,
           members.map(({ address }) => address),
-          { settings: true },
+          { parts: { settings: true } },
         );
   const newcomers = await Promise.all(
     views

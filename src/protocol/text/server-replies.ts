@@ -93,6 +93,11 @@ export function isNotMasterError(text: string): boolean {
   return /SETSLOT only with masters/.test(text);
 }
 
+/** SETSLOT ... IMPORTING on the owner. */
+export function ownsSlotAlready(text: string): boolean {
+  return /already the owner/.test(text);
+}
+
 /** SETSLOT ... NODE on an owner that still has keys in the slot. */
 export function holdsKeys(text: string): boolean {
   return /still hold keys/.test(text);

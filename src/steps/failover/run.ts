@@ -16,6 +16,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../../survey/ask-node.ts';
+import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
 import { waitAgreement } from '../waits/wait-agreement.ts';
@@ -25,7 +26,6 @@ import { untilRejoinDelayEnds } from './rejoin-delay.ts';
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
  */
 const attemptMs = 7000;
-const attempts = 2;
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
 
@@ -162,12 +162,15 @@ async function untilPromoted(
 ): Promise<void> {
   const name = formatAddress(replica.address);
   let isMistaken = false;
-  let attempt = 1;
+  let isRepeated = false;
   const giveUp = (reason: string) =>
     new TribError('timeout', `${name} was not promoted: ${reason}.`, {
       hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
     });
-  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, attemptMs * attempts) };
+  // A replica that has lost an election, as right after another one, stands again after four node timeouts.
+  const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
+  const secondMs = retryMs + attemptMs <= context.joinTimeoutMs ? Math.max(attemptMs, retryMs) : attemptMs;
+  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, secondMs + attemptMs) };
   await waitFor(limited, giveUp, async ({ elapsedMs }) => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') return views;
@@ -175,8 +178,8 @@ async function untilPromoted(
     if (view !== undefined && hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;
     isMistaken = view !== undefined && isServing(view);
-    const isOver = elapsedMs > attemptMs * attempt && attempt < attempts;
-    if (isOver) attempt++;
+    const isOver = elapsedMs > secondMs && !isRepeated;
+    isRepeated ||= isOver;
     // After the correction by other nodes, start the failover again.
     const isSetRight = wasMistaken && !isMistaken;
     if (view !== undefined && (isSetRight || isOver)) await sendFailover(replica, way, context);
