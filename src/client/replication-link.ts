@@ -26,7 +26,7 @@ const acknowledgeEveryMs = 1000;
 export async function whyNoStream(client: NodeClient, info: InfoFields): Promise<string | undefined> {
   // Before 7.0, an invalid offset starts a full synchronization, but a master rejects FAILOVER before that.
   const probe = ['PSYNC', '?', 'trib-probe', ...(versionOf(info).major < 7 ? ['FAILOVER'] : [])];
-  const replies = await client.pipeline([probe, capabilities]);
+  const replies = await client.pipeline([probe, capabilities], { repeatable: true });
   const isDenial = (reply: unknown): reply is ReplyError =>
     reply instanceof ReplyError && !/not an integer|PSYNC FAILOVER|wrong number/.test(reply.message);
   return replies.find(isDenial)?.message.replace(/,? with args.*/s, '');

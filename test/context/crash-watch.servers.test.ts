@@ -45,7 +45,11 @@ async function endTwoMasters(
   replicas: number,
   end: (master: TestNode, cluster: TestCluster) => Promise<unknown>,
 ) {
-  const config = { 'cluster-node-timeout': '1000', 'cluster-replica-validity-factor': '0', appendonly: 'yes' };
+  const config = {
+    'cluster-node-timeout': '1000',
+    'cluster-replica-validity-factor': '0',
+    appendonly: 'yes',
+  };
   await using cluster = await clusterOn(engine, { masters: 3, replicas, config });
   await callEach(cluster, keys, (key) => ['SET', key, 'x']);
   const first = cluster.masterOf(keys[0] ?? '');
