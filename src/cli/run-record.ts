@@ -143,7 +143,9 @@ export class RunRecord {
       this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0 && !/\bopen\b/.test(error.hint ?? '');
     const hint = [
       error.hint,
-      isUnknown ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}` : undefined,
+      isUnknown && !isOutdated(error)
+        ? `Slots may still be open; see ${advice`trib check ${seedsOf(plan)}`}`
+        : undefined,
       ...this.#howToReplace(error, plan),
       this.whatIsLeft(left),
       ...(isOutdated(error) ? [] : this.howToContinue(left, 'To continue once the cause is removed')),

@@ -32,15 +32,15 @@ export async function sendAll(client: NodeClient, commands: readonly Command[]):
   refuseAny(client, commands, await sendInOrder(client, commands));
 }
 
-/** From the first command that the node puts off, those that have not succeeded are sent again, one at a time. */
+/** From the first command that the node puts off, all are sent again, one at a time. */
 export async function sendInOrder(client: NodeClient, commands: readonly Command[]): Promise<Reply[]> {
   const replies = await sendUntilReplicated(client, commands, 0);
   for (let at = replies.findIndex(isWaitedFor); at >= 0 && at < commands.length; at++) {
-    if (!(replies[at] instanceof ReplyError)) continue;
+    // Only these fail if they are executed twice.
+    if (!(replies[at] instanceof ReplyError) && /^(ADD|DEL)SLOTS$/.test(String(commands[at]?.[1]))) continue;
     const [reply = null] = await sendUntilReplicated(client, commands.slice(at, at + 1));
     // IMPORTING only prepares the NODE behind it, which has been executed then.
     replies[at] = reply instanceof ReplyError && ownsSlotAlready(reply.message) ? null : reply;
-    if (replies[at] instanceof ReplyError) break;
   }
   return replies;
 }

@@ -47,6 +47,12 @@ describe('an operation that ended early', () => {
     expect(hintAfter(new TribError('failed', 'x'), true)).toContain('Stopped: 0 slots moved, 2 left.');
   });
 
+  it('says that slots may be open, unless the move has said which', () => {
+    const endingOf = (hint: string) => hintAfter(new TribError('connect', 'x', { hint }), false);
+    expect(endingOf('Is the proxy running?')).toContain('Slots may still be open');
+    expect(endingOf('No slot of this move is open.')).not.toContain('may still');
+  });
+
   it('advises no command that would be refused or find nothing to do', () => {
     expect(hintAfter(new TribError('failed', 'x'), false)).toContain('trib fix');
     expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');
