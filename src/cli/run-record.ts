@@ -160,7 +160,8 @@ export class RunRecord {
   #howToReplace(error: TribError, plan: Plan): string[] {
     const { isTerminal, sides } = this.#session;
     const isMove = this.left.some(({ kind }) => kind === 'move-slots');
-    if (!isTerminal || !isMove || !(error instanceof KeysDiffer)) return [];
+    if (!isTerminal || !isMove || !(error instanceof KeysDiffer) || error.hint?.includes('After a failover'))
+      return [];
     const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }

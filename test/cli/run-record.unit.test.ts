@@ -53,6 +53,12 @@ describe('an operation that ended early', () => {
     expect(endingOf('No slot of this move is open.')).not.toContain('may still');
   });
 
+  it('does not advise --replace after a failover of the source', () => {
+    expect(hintAfter(new KeysDiffer('x', [], 'After a failover, merge them.'), true)).not.toContain(
+      '--replace',
+    );
+  });
+
   it('advises no command that would be refused or find nothing to do', () => {
     expect(hintAfter(new TribError('failed', 'x'), false)).toContain('trib fix');
     expect(hintAfter(new Conflict('x', { hint: 'Make a new plan.' }), false)).not.toContain('trib ');

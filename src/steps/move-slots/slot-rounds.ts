@@ -6,8 +6,7 @@
 import { ifFailed } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
-import type { Traffic } from '../../context/throttle/client-load.ts';
-import { hasServedReads } from '../../context/throttle/client-load.ts';
+import { hasServedReads, type Traffic } from '../../context/throttle/client-load.ts';
 import { within } from '../../core/clock.ts';
 import { outcomeIgnored } from '../../core/expected-errors.ts';
 import { parseInfo } from '../../protocol/text/info.ts';

@@ -44,6 +44,8 @@ async function closeUntouched(
   const open = taker.importing
     .filter(({ slot, nodeId }) => nodeId === step.source.id && planned.has(slot) && owned.has(slot))
     .map(({ slot }) => slot);
+  // A promoted replica has the slots of the source, although that is still a master.
+  if (taker.importing.some(({ slot }) => planned.has(slot) && !owned.has(slot))) return undefined;
   const isBlocked =
     error instanceof SetSlotNotReplicated ||
     (error instanceof ReplicasBehind && replicatesSetSlot(parseInfo(String(info))));

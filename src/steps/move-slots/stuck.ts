@@ -14,6 +14,11 @@ import {
 } from '../../transfer/stuck-slot.ts';
 import type { Ends } from './ends.ts';
 
+const chooseCopies =
+  'Delete the wrong copies, or move the slots again with --replace to keep the values of the source.';
+const afterFailover =
+  'After a failover, clients may have created these keys anew on the source, while the target has their earlier contents. --replace would destroy those: merge the two copies of each key, and delete one.';
+
 /** The error for slots that stay open. Differing keys are reported before others. */
 export function whyStuck(ends: Ends, stuck: readonly StuckSlot[]): TribError {
   const [differing, large] = [stuckBecause(stuck, 'differs'), stuckBecause(stuck, 'too large')];
@@ -29,12 +34,12 @@ export function whyStuck(ends: Ends, stuck: readonly StuckSlot[]): TribError {
   );
 }
 
-function keysDiffer({ source, target }: Ends, stuck: readonly SlotKeys[]): KeysDiffer {
+function keysDiffer({ step, source, target }: Ends, stuck: readonly SlotKeys[]): KeysDiffer {
   return differOnTwoNodes(
     source.address,
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
-    `${stayOpen(stuck)} Delete the wrong copies, or move the slots again with --replace to keep the values of the source.`,
+    `${stayOpen(stuck)} ${step.formerIds === undefined ? chooseCopies : afterFailover}`,
   );
 }
 
