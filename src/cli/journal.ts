@@ -8,6 +8,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
+import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { expectSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
@@ -53,7 +54,7 @@ export class Journal {
     topology: Topology | undefined,
   ): Promise<{ readonly file: string } | { readonly reason: string }> {
     if (this.dir === undefined) return { reason: 'neither HOME nor XDG_STATE_HOME is set' };
-    const time = new Date().toISOString().replaceAll(/[:.]/g, '-');
+    const time = new Date(systemClock.nowMs()).toISOString().replaceAll(/[:.]/g, '-');
     const name = `${time}.${process.pid}.${startIdOf(process.pid) ?? ''}.${plan.operation}.json`;
     const file = join(this.dir, name);
     const otherSlots = topology && unmovedSlots(plan, topology);

@@ -21,6 +21,7 @@ let documentStart = '{';
 /** Call it once, before any output. */
 export function guardStreams(): void {
   const { stdin, stdout, stderr } = process;
+  [lostOutput, isOutputTheResult, hasOutputFailed, documentStart] = [undefined, true, false, '{'];
   // oclif's listener throws every error except EPIPE.
   stdout.removeAllListeners('error');
   // Pipes and terminals fail when their reader has left, as with `| head`. That needs no report.

@@ -1,8 +1,9 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import type { Clock } from '../core/clock.ts';
 import { messageOf, type TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
+import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { ConnectionLost } from './command.ts';
 import { openTunnel, type SocksProxy } from './proxy.ts';
@@ -48,7 +49,7 @@ function openSocket(
     const { host, port } = address;
     const socket =
       tls === undefined
-        ? connect({ host, port, noDelay: true, keepAlive: true })
+        ? systemNetwork.connect({ host, port, noDelay: true, keepAlive: true })
         : openTlsSocket(address, tls, tunnel);
     const fail = (error: TribError): void => {
       timer.cancel();

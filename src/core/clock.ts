@@ -3,7 +3,7 @@
  * simulations. Only files that serve the terminal (test/house/folders.ts) may also call Date.now and
  * setTimeout.
  */
-import { after, every, monotonicMs, nowMs, type Timer } from './real-time.ts';
+import { monotonicMs, nowMs, systemTimers, type Timer } from './real-time.ts';
 
 export type { Timer };
 
@@ -17,6 +17,8 @@ export interface Clock {
   /** Calls `fn` every `periodMs` until cancelled. */
   every(periodMs: number, fn: () => void): Timer;
 }
+
+const { after, every } = systemTimers;
 
 export const systemClock: Clock = { nowMs, monotonicMs, after, every };
 

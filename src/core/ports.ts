@@ -2,8 +2,8 @@
  * Chooses ports for nodes on this machine. Each node of a cluster needs a client port and the bus port 10000 above it.
  * A port is probed by listening on it, so another program can still take it afterwards.
  */
-import { createServer } from 'node:net';
 import { TribError } from './errors.ts';
+import { systemNetwork } from './network.ts';
 import type { Random } from './random.ts';
 
 /** Distance of the bus port from the client port, unless cluster-port is set. Source: Redis cluster.h CLUSTER_PORT_INCR. */
@@ -18,7 +18,7 @@ const highestPort = 65_535;
 
 export function isPortFree(port: number, host = '127.0.0.1'): Promise<boolean> {
   return new Promise((resolve) => {
-    const server = createServer();
+    const server = systemNetwork.createServer({});
     server.once('error', () => resolve(false));
     server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(true)));
   });

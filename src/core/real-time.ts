@@ -71,7 +71,11 @@ const areSavedTimersReal = Object.entries({
   clearImmediate,
 }).every(([name, fn]) => fn.name === name);
 
-export const { after, every, nextTurn } = areSavedTimersReal ? savedTimers : schedulerTimers;
+export const systemTimers = areSavedTimersReal ? savedTimers : schedulerTimers;
+
+export function nextTurn(fn: () => void): Timer {
+  return systemTimers.nextTurn(fn);
+}
 
 /** Calls `fn` when the running code has returned, like queueMicrotask. */
 export function defer(fn: () => void): void {

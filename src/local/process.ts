@@ -5,13 +5,13 @@
 
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { encodeCommands } from '../client/command.ts';
 import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
+import { systemNetwork } from '../core/network.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
@@ -159,7 +159,7 @@ function stateOf(
 ): Promise<'serves' | 'loads' | 'silent'> {
   return new Promise((resolve) => {
     const address = { port, host: '127.0.0.1' };
-    const socket = tls === undefined ? connect(address) : openTlsSocket(address, tls);
+    const socket = tls === undefined ? systemNetwork.connect(address) : openTlsSocket(address, tls);
     const { username = 'default', password } = credentials ?? {};
     const auth = password === undefined ? [] : [['AUTH', username, password]];
     let text = '';

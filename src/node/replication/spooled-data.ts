@@ -113,8 +113,11 @@ export class SpooledData implements IncomingData {
         reason === null
           ? this.#replace()
           : `Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: ${systemErrorText(reason)}`;
+      // A server also answers LOADING before its first key, and so for an empty snapshot.
+      const waitMs = this.#pace.waitMs(1);
       if (failure !== undefined) done(failure);
-      else this.#turn(done);
+      else if (waitMs === 0) this.#turn(done);
+      else this.#timer = this.#deps.clock.after(waitMs, () => this.#turn(done));
     });
   }
 

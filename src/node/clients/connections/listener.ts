@@ -5,7 +5,8 @@
  */
 
 import { chmodSync, rmSync } from 'node:fs';
-import { createServer, type Server, type Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import { systemNetwork } from '../../../core/network.ts';
 import { error } from '../../../protocol/resp/encode.ts';
 import { isLocal } from '../../commands/dispatch/gates.ts';
 import type { Config } from '../../config/config.ts';
@@ -156,7 +157,7 @@ export class Listener {
     const servers: Server[] = [];
     let chosen = port;
     for (const address of addresses) {
-      const server = createServer({ noDelay: true }, (socket) => this.#accept(socket, name));
+      const server = systemNetwork.createServer({ noDelay: true }, (socket) => this.#accept(socket, name));
       try {
         const { host, ipv6Only } = address;
         await listen(server, { host, port: chosen, ipv6Only, backlog: this.#config.number('tcp-backlog') });
@@ -183,7 +184,7 @@ export class Listener {
   /** Throws the system error if the path cannot be used. */
   async listenUnix(path: string, permissions: number): Promise<void> {
     rmSync(path, { force: true });
-    const server = createServer((socket) => {
+    const server = systemNetwork.createServer({}, (socket) => {
       if (this.#hasRoom(socket, false)) this.#addClient(socket, `${path}:0`);
     });
     await listen(server, { path, backlog: this.#config.number('tcp-backlog') });

@@ -4,8 +4,9 @@
  * Source: Redis tls.c tlsConfigure; config.c applyTlsCfg, applyTLSPort.
  */
 
-import { connect, isIP, type Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { openTlsSocket } from '../../../client/tls.ts';
+import { systemNetwork } from '../../../core/network.ts';
 import type { Log } from '../../config/log.ts';
 import type { ConfigStore } from '../../config/store.ts';
 import type { Wire } from '../connections/wire.ts';
@@ -88,7 +89,11 @@ export class Tls {
   dial(purpose: DialPurpose, { host, port, from = '' }: DialTarget): Dialled {
     const target = { host, port, noDelay: true, ...(isIP(from) !== 0 && { localAddress: from }) };
     if (!this.#config.flag(`tls-${purpose}`))
-      return { socket: this.#wire.connect(port, () => connect(target)), isTls: false, readyEvent: 'connect' };
+      return {
+        socket: this.#wire.connect(port, () => systemNetwork.connect(target)),
+        isTls: false,
+        readyEvent: 'connect',
+      };
     const material = this.#material;
     // The node rejected the TLS configuration but keeps running.
     if (material === undefined) throw new Error(`tls-${purpose} is enabled, but TLS is not configured`);

@@ -4,10 +4,11 @@
  * Source: Redis 7.0 cluster.c clusterAcceptHandler, clusterReadHandler, clusterWriteHandler.
  */
 
-import { createServer, type Server, type Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { tlsErrorText } from '../../../client/tls.ts';
 import { BytesError } from '../../../core/bytes.ts';
 import { messageOf } from '../../../core/errors.ts';
+import { systemNetwork } from '../../../core/network.ts';
 import { decodeLight, decodeMessage, isLight } from '../../../protocol/bus/decode.ts';
 import { BusError, type BusMessage, type PublishBody } from '../../../protocol/bus/message.ts';
 import { PacketSplitter } from '../../../protocol/bus/splitter.ts';
@@ -110,7 +111,7 @@ export class TcpLinks {
   }
 
   #listenOn(host: string, port: number): Promise<void> {
-    const server = createServer((socket) => {
+    const server = systemNetwork.createServer({}, (socket) => {
       if (!this.#options.speaksTls()) this.#options.accepted(socket);
       if (this.#options.speaksTls()) this.#tlsAcceptor.accept(socket);
       else this.#accept(socket);
