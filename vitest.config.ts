@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
 import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
@@ -10,7 +11,18 @@ const selectEngines: Plugin = {
   },
 };
 
+/** A simulation must know when a module is loading, or it would let time pass meanwhile. */
+const announceImports: Plugin = {
+  name: 'announce-imports',
+  transform(code, id) {
+    if (!id.startsWith(join(import.meta.dirname, 'src'))) return undefined;
+    const announced = '(globalThis.loadModule ?? ((load) => load()))(() => $&)';
+    return { code: code.replace(/\bimport\(\s*["'][^"']+["']\s*\)/g, announced), map: null };
+  },
+};
+
 export default defineConfig({
+  plugins: [announceImports],
   test: {
     // The tiers; CONTRIBUTING.md explains them.
     projects: [

@@ -110,6 +110,18 @@ describe('imports', () => {
     ]);
   });
 
+  it('leave plain connections to core/network.ts', () => {
+    const opening = files.filter((file) =>
+      /import \{[^}]*\b(?:connect|createConnection|createServer)\b[^}]*\} from 'node:net'/.test(
+        readFileSync(file, 'utf8'),
+      ),
+    );
+    expect(
+      opening.map((file) => relative(src, file)),
+      'Use systemNetwork',
+    ).toEqual(['core/network.ts']);
+  });
+
   it('keep the library, and the run.ts of each operation, free of the terminal', () => {
     expect(wrongImports([...library], (_, target) => folderOf(target) === 'cli')).toEqual([]);
   });

@@ -1,6 +1,8 @@
 /** Runs the built trib and redis-cli, and captures their output and exit code. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { startTrib } from '../../sim/world/trib.ts';
+import { currentWorld } from '../../sim/world/world.ts';
 import { until } from '../servers/servers.ts';
 
 export interface Ran {
@@ -19,8 +21,10 @@ export interface RunOptions {
 
 export const tribScript = join(import.meta.dirname, '../../../bin/run.js');
 
-/** Runs `trib ...args` through pipes. */
+/** Runs `trib ...args` through pipes; in a simulation, as a process of that. */
 export function trib(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
+  const world = currentWorld();
+  if (world !== undefined) return startTrib(world, args, options).exited;
   return run(process.execPath, [tribScript, ...args], options);
 }
 

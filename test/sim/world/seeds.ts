@@ -1,0 +1,75 @@
+/** Runs a scenario with many seeds: a few in a test, thousands in `npm run test:long`. */
+import { createHash } from 'node:crypto';
+import { messageOf } from '../../../src/core/errors.ts';
+import { simulate, type World } from './world.ts';
+
+/** What a run has done, by name. A search adds these up. */
+export type Counts = Readonly<Record<string, number>>;
+
+export interface Scenario {
+  /** Its name in scripts/long-tests.mjs. */
+  readonly name: string;
+  /** Throws if trib has done something wrong. */
+  run(world: World, seed: number): Promise<Counts>;
+}
+
+const shownLines = 25;
+
+/** Throws an error with the seed, the end of the trace and the command that replays it. */
+export async function trySeed({ name, run }: Scenario, seed: number): Promise<Counts> {
+  const lines: string[] = [];
+  try {
+    return await simulate(seed, (world) => run(world, seed), { trace: (line) => lines.push(line) });
+  } catch (error) {
+    const replay = `To replay it: npm run test:long -- ${name} 1 ${seed}`;
+    const text = [`Seed ${seed} of ${name}: ${messageOf(error)}`, ...lines.slice(-shownLines), replay];
+    throw new Error(text.join('\n'), { cause: error });
+  }
+}
+
+/** A hash of the trace with all packets. */
+export async function digestOf({ run }: Scenario, seed: number): Promise<string> {
+  const hash = createHash('sha256');
+  const trace = (line: string): void => void hash.update(`${line}\n`);
+  await simulate(seed, (world) => run(world, seed), { trace, packets: true }).catch((error) =>
+    trace(`failed: ${error instanceof Error}`),
+  );
+  return hash.digest('hex');
+}
+
+/**
+ * The program of a search, whose arguments are `[RUNS [SEED [packets|twice]]]`. One run prints its trace, on request
+ * with every packet. "twice" only compares two runs of each seed.
+ */
+export async function searchSeeds(scenario: Scenario, defaultRuns: number): Promise<void> {
+  const [runs = defaultRuns, firstSeed = Date.now() % 1_000_000] = process.argv.slice(2, 4).map(Number);
+  const mode = process.argv[4];
+  const { stdout } = process;
+  const print = (line: string): void => void stdout.write(`${line}\n`);
+  const runSeed = async (seed: number): Promise<Counts> => {
+    if (mode === 'twice') {
+      const first = await digestOf(scenario, seed);
+      if (first === (await digestOf(scenario, seed))) return {};
+      throw new Error(`Seed ${seed} of ${scenario.name}: two runs have different traces.`);
+    }
+    if (runs > 1) return trySeed(scenario, seed);
+    return simulate(seed, (world) => scenario.run(world, seed), {
+      trace: print,
+      packets: mode === 'packets',
+    });
+  };
+  const totals: Record<string, number> = { firstSeed, runs: 0, failed: 0 };
+  const add = (counts: Counts): void => {
+    for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
+  };
+  for (let done = 1; done <= runs; done++) {
+    await runSeed(firstSeed + done - 1).then(add, (error) => {
+      add({ failed: 1 });
+      print(`${messageOf(error)}\n`);
+    });
+    add({ runs: 1 });
+    if (done % 100 === 0 || done === runs)
+      print(JSON.stringify({ ...totals, seconds: Math.round(process.uptime()) }));
+  }
+  process.exitCode = totals['failed'] === 0 ? 0 : 1;
+}
