@@ -68,6 +68,10 @@ export class RawConnection {
     return Promise.all(replies);
   }
 
+  get isOpen(): boolean {
+    return !this.#socket.destroyed;
+  }
+
   close(): void {
     this.#socket.destroy();
   }

@@ -68,6 +68,18 @@ export class SimNetwork implements Route {
     return onConnection === undefined ? server : server.on('connection', onConnection);
   }
 
+  /** Adds to `onPacket` until the result is called. */
+  watch(listener: (to: SimSocket, packet: Buffer) => void): () => void {
+    const former = this.onPacket;
+    this.onPacket = (to, packet) => {
+      former?.(to, packet);
+      listener(to, packet);
+    };
+    return () => {
+      this.onPacket = former;
+    };
+  }
+
   /** Closes the ports and connections of a process that has ended. */
   release(owner: Owner): void {
     for (const [place, server] of this.servers) if (server.owner === owner) this.servers.delete(place);

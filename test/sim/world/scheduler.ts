@@ -64,7 +64,7 @@ export class Scheduler {
         this.#isOutside = false;
         this.#drive();
       };
-      this.after(delayMs, () => {
+      this.at(delayMs === 0 ? Number.NEGATIVE_INFINITY : this.timeMs + delayMs, () => {
         this.#isOutside = true;
         this.#enter(undefined);
         (async () => work())().then(

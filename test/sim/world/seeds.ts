@@ -1,5 +1,4 @@
 /** Runs a scenario with many seeds: a few in a test, thousands in `npm run test:long`. */
-import { createHash } from 'node:crypto';
 import { messageOf } from '../../../src/core/errors.ts';
 import { simulate, type World } from './world.ts';
 
@@ -27,14 +26,22 @@ export async function trySeed({ name, run }: Scenario, seed: number): Promise<Co
   }
 }
 
-/** A hash of the trace with all packets. */
-export async function digestOf({ run }: Scenario, seed: number): Promise<string> {
-  const hash = createHash('sha256');
-  const trace = (line: string): void => void hash.update(`${line}\n`);
-  await simulate(seed, (world) => run(world, seed), { trace, packets: true }).catch((error) =>
-    trace(`failed: ${error instanceof Error}`),
+async function traceOf({ run }: Scenario, seed: number): Promise<string[]> {
+  const lines: string[] = [];
+  const trace = (line: string): void => void lines.push(line);
+  await simulate(seed, (world) => run(world, seed), { trace, packets: true }).catch(() => trace('failed'));
+  return lines;
+}
+
+/** Throws unless two runs have the same trace, with every packet. */
+export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Counts> {
+  const [first, second] = [await traceOf(scenario, seed), await traceOf(scenario, seed)];
+  const at = [...first, undefined].findIndex((line, index) => line !== second[index]);
+  if (at < 0) return { lines: first.length };
+  const shown = [first[at - 1], first[at], second[at]].join('\n');
+  throw new Error(
+    `Seed ${seed} of ${scenario.name}: two runs differ after the first of these lines:\n${shown}`,
   );
-  return hash.digest('hex');
 }
 
 /**
@@ -47,11 +54,7 @@ export async function searchSeeds(scenario: Scenario, defaultRuns: number): Prom
   const { stdout } = process;
   const print = (line: string): void => void stdout.write(`${line}\n`);
   const runSeed = async (seed: number): Promise<Counts> => {
-    if (mode === 'twice') {
-      const first = await digestOf(scenario, seed);
-      if (first === (await digestOf(scenario, seed))) return {};
-      throw new Error(`Seed ${seed} of ${scenario.name}: two runs have different traces.`);
-    }
+    if (mode === 'twice') return trySeedTwice(scenario, seed);
     if (runs > 1) return trySeed(scenario, seed);
     return simulate(seed, (world) => scenario.run(world, seed), {
       trace: print,

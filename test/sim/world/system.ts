@@ -7,8 +7,10 @@ import dns from 'node:dns/promises';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import net from 'node:net';
+import os from 'node:os';
 import { performance } from 'node:perf_hooks';
 import timers from 'node:timers/promises';
+import v8 from 'node:v8';
 import { systemClock, type Timer } from '../../../src/core/clock.ts';
 import { systemNetwork } from '../../../src/core/network.ts';
 import { thisSystem } from '../../../src/core/platform.ts';
@@ -22,7 +24,7 @@ export interface System {
   readonly network: SimNetwork;
   readonly random: Random;
   /** The time of the next call to the disk. */
-  diskMs(): number;
+  diskMs(path?: unknown): number;
 }
 
 type Call = (...args: never[]) => unknown;
@@ -50,6 +52,7 @@ export function replaceSystem(system: System): () => void {
   replaceRandom(system, replace);
   replaceNetwork(system, replace);
   replaceDisk(system, replace);
+  undo.push(replaceFigures(replace));
   syncBuiltinESMExports();
   return () => {
     for (const restore of undo) restore();
@@ -84,12 +87,23 @@ function replaceTime({ scheduler }: System, replace: Replace): void {
     setTimeout: (ms: number, value: unknown) => new Promise((resolve) => after(ms, () => resolve(value))),
     setImmediate: (value: unknown) => new Promise((resolve) => nextTurn(() => resolve(value))),
   });
-  replace(Date, { now: nowMs });
-  replace(performance, { now: monotonicMs });
+  // These cost no time: libraries read them only at their first use in a process.
+  replace(Date, { now: () => startMs + Math.floor(scheduler.timeMs) });
+  replace(performance, { now: () => scheduler.timeMs });
 }
 
 function self<T>(this: T): T {
   return this;
+}
+
+/** INFO reports these. */
+function replaceFigures(replace: Replace): () => void {
+  const heap = { used_heap_size: 0, total_heap_size: 0, external_memory: 0, heap_size_limit: 2 ** 32 };
+  replace(v8, { getHeapStatistics: () => heap });
+  replace(os, { totalmem: () => 2 ** 34, release: () => '6.1', hostname: () => 'simulated' });
+  replace(performance, { eventLoopUtilization: () => ({ active: 0, idle: 0, utilization: 0 }) });
+  Object.defineProperty(performance, 'nodeTiming', { value: {}, configurable: true });
+  return () => Reflect.deleteProperty(performance, 'nodeTiming');
 }
 
 function replaceRandom({ random }: System, replace: Replace): void {
@@ -120,7 +134,7 @@ function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
     const done = args.pop() as (...results: unknown[]) => void;
     const work = () =>
       new Promise<unknown[]>((resolve) => this(...args, (...all: unknown[]) => resolve(all)));
-    void scheduler.outside(diskMs(), work).then((results) => done(...results));
+    void scheduler.outside(diskMs(args[0]), work).then((results) => done(...results));
   }
   const all = (names: string, call: Call) => Object.fromEntries(names.split(' ').map((name) => [name, call]));
   replace(fs, all('open read write close fstat stat readFile readdir', withCallback));
@@ -143,8 +157,8 @@ function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
   });
 }
 
-function outside(scheduler: Scheduler, delayMs: () => number) {
+function outside(scheduler: Scheduler, delayMs: (first: unknown) => number) {
   return function (this: Call, ...args: never[]): Promise<unknown> {
-    return scheduler.outside(delayMs(), async () => this(...args));
+    return scheduler.outside(delayMs(args[0]), async () => this(...args));
   };
 }

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { SimNetwork } from './network.ts';
 import { SimProcess } from './process.ts';
@@ -89,7 +90,11 @@ export class World {
     this.network = new SimNetwork(scheduler, nextRandom());
     this.#trace = trace;
     const random = nextRandom();
-    const diskMs = () => (this.diskMs * (1 + random.below(100))) / 100;
+    // Libraries read their own files only at their first use in a process, so these must cost nothing.
+    const diskMs = (path?: unknown): number =>
+      typeof path === 'string' && !path.startsWith(this.dir)
+        ? 0
+        : (this.diskMs * (1 + random.below(100))) / 100;
     this.#restore.push(replaceSystem({ scheduler, network: this.network, random, diskMs }));
     this.#useOwnFolder();
     const home = { XDG_STATE_HOME: join(this.dir, 'state'), XDG_CONFIG_HOME: join(this.dir, 'config') };
@@ -195,7 +200,7 @@ function withResolver<Value>(): { promise: Promise<Value>; resolve: (value: Valu
 function describePacket(packet: Buffer): string {
   const text = packet.latin1Slice();
   if (text.startsWith('RCmb') && packet.length > 14)
-    return `bus packet of type ${packet.readUInt16BE(12)}, ${packet.length} bytes`;
+    return `bus packet of type ${packet.readUInt16BE(12)}, ${packet.length} bytes, CRC ${crc32(packet)}`;
   const words = text.replace(/\*\d+\r\n/g, '| ').replace(/\$\d+\r\n/g, '');
   return JSON.stringify(words.replaceAll('\r\n', ' ')).slice(1, -1);
 }
