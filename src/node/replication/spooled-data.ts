@@ -4,7 +4,7 @@
  * Only one data set is in memory at a time.
  * Source: Redis replication.c readSyncBulkPayload, rdb.c rdbLoad.
  */
-import { closeSync, fdatasync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, fdatasync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { ByteReader } from '../../core/bytes.ts';
 import type { Timer } from '../../core/clock.ts';
@@ -50,7 +50,10 @@ export class SpooledData implements IncomingData {
     this.#loader = new RdbLoader(deps, { dropExpiredAtMs: undefined, replace: false, functions: 'flush' });
     // The scanner has verified the checksum.
     this.#reader = new RdbReader(this.#loader, { checksum: false, databases: databases.length });
-    this.#path = join(this.#folder, `temp-${Math.floor(clock.nowMs() / 1000)}.${process.pid}.rdb`);
+    // The nodes of a test share their process and their folder.
+    let seconds = Math.floor(clock.nowMs() / 1000);
+    do this.#path = join(this.#folder, `temp-${seconds++}.${process.pid}.rdb`);
+    while (existsSync(this.#path));
     try {
       this.#file = openSync(this.#path, 'wx+', 0o644);
     } catch (reason) {
