@@ -27,6 +27,10 @@ const searches = {
     does: 'lets 300 operators sync, cut over, release and go back under faults, and looks for undone writes',
     args: '[RUNS [SEED [SOURCE TARGET [AT_ONCE]]]]',
   },
+  elections: {
+    does: 'runs the state machines of the cluster bus and of Sentinel through failures',
+    args: '[RUNS [SEED [bus|sentinel]]]',
+  },
   failovers: {
     does: 'kills masters while slots move',
     args: '[ROUNDS [SEED [ENGINE]]]',
@@ -105,8 +109,8 @@ const searches = {
     vitest: ['test/operations/settings/kills.'],
   },
   sim: {
-    does: 'runs simulated clusters and Sentinels through failures',
-    args: '[RUNS [SEED [bus|sentinel]]]',
+    does: 'takes 3000 simulated clusters through ten commands each, beside an application and under faults',
+    args: '[RUNS [SEED [logs|packets|twice]]]',
   },
   starts: {
     does: 'starts six copies of create --if-not-exists before their servers, in 20 orders, and kills one in ten',

@@ -1,5 +1,5 @@
 /**
- * `npm run test:long -- sim [RUNS [SEED [bus|sentinel]]]`: RUNS simulated clusters, and RUNS groups with Sentinels,
+ * `npm run test:long -- elections [RUNS [SEED [bus|sentinel]]]`: RUNS simulated clusters, and RUNS groups with Sentinels,
  * from SEED on (a random one, unless given), each through failures of its own. A seed that fails is printed with the
  * command that runs it again; for Sentinels, that prints the events too.
  */
@@ -28,7 +28,7 @@ for (const [kind, run] of Object.entries(simulations)) {
       add('failed', 1);
       failures++;
       console.error(error instanceof Error ? error.message : error);
-      console.error(`again: npm run test:long -- sim 1 ${seed} ${kind}`);
+      console.error(`again: npm run test:long -- elections 1 ${seed} ${kind}`);
     }
     if (totals['runs'] === runs || (totals['runs'] ?? 0) % 100 === 0)
       console.info(JSON.stringify({ kind, firstSeed, ...totals, longestHealingMs }));

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { runChaos } from './chaos.ts';
 
 /**
- * A few runs of `npm run test:long -- sim`, which does thousands. An error names its seed: repeat it with
- * `npm run test:long -- sim 1 SEED sentinel`.
+ * A few runs of `npm run test:long -- elections`, which does thousands. An error names its seed: repeat it with
+ * `npm run test:long -- elections 1 SEED sentinel`.
  */
 const given = process.env['TRIB_SEED'];
 const seeds = given === undefined ? Array.from({ length: 10 }, (_, index) => index + 1) : [Number(given)];

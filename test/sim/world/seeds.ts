@@ -29,7 +29,9 @@ export async function trySeed({ name, run }: Scenario, seed: number): Promise<Co
 async function traceOf({ run }: Scenario, seed: number): Promise<string[]> {
   const lines: string[] = [];
   const trace = (line: string): void => void lines.push(line);
-  await simulate(seed, (world) => run(world, seed), { trace, packets: true }).catch(() => trace('failed'));
+  await simulate(seed, (world) => run(world, seed), { trace, detail: 'packets' }).catch(() =>
+    trace('failed'),
+  );
   return lines;
 }
 
@@ -45,8 +47,8 @@ export async function trySeedTwice(scenario: Scenario, seed: number): Promise<Co
 }
 
 /**
- * The program of a search, whose arguments are `[RUNS [SEED [packets|twice]]]`. One run prints its trace, on request
- * with every packet. "twice" only compares two runs of each seed.
+ * The program of a search, whose arguments are `[RUNS [SEED [logs|packets|twice]]]`. One run prints its trace, on request
+ * with the logs of the nodes or every packet. "twice" only compares two runs of each seed.
  */
 export async function searchSeeds(scenario: Scenario, defaultRuns: number): Promise<void> {
   const [runs = defaultRuns, firstSeed = Date.now() % 1_000_000] = process.argv.slice(2, 4).map(Number);
@@ -58,7 +60,7 @@ export async function searchSeeds(scenario: Scenario, defaultRuns: number): Prom
     if (runs > 1) return trySeed(scenario, seed);
     return simulate(seed, (world) => scenario.run(world, seed), {
       trace: print,
-      packets: mode === 'packets',
+      detail: mode,
     });
   };
   const totals: Record<string, number> = { firstSeed, runs: 0, failed: 0 };

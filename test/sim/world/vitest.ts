@@ -10,7 +10,7 @@ const simulatedSuites = new WeakSet<RunnerTestSuite>();
 /**
  * Call this first in a file or a `describe`. Its tests and hooks then share one world, and run one after the other.
  * In a file named *.engines.test.ts, it applies only to the tests on bundled nodes.
- * TRIB_SEED chooses another seed, and TRIB_TRACE=1 or TRIB_TRACE=packets prints the trace.
+ * TRIB_SEED chooses another seed, and TRIB_TRACE (1, logs or packets) prints the trace.
  */
 export function simulated(): void {
   if (isEnginesFile() && inject('tier') === 'servers') return;
@@ -21,7 +21,7 @@ export function simulated(): void {
     const { TRIB_SEED = '1', TRIB_TRACE } = process.env;
     const { stderr } = process;
     const trace = TRIB_TRACE === undefined ? undefined : (line: string) => void stderr.write(`${line}\n`);
-    world = new World(Number(TRIB_SEED), { trace, packets: TRIB_TRACE === 'packets' });
+    world = new World(Number(TRIB_SEED), { trace, detail: TRIB_TRACE });
     moveInto(world, suite, 1);
   });
   aroundEach((test) => world?.run(test) ?? test());

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
+import { InProcessNode } from '../../../src/testing/in-process/node.ts';
 import { SimNetwork } from './network.ts';
 import { SimProcess } from './process.ts';
 import { type Owner, Scheduler } from './scheduler.ts';
@@ -33,8 +34,8 @@ export interface SpawnOptions {
 export interface WorldOptions {
   /** Gets the lines of `log` and what trib prints, with their times. */
   readonly trace?: ((line: string) => void) | undefined;
-  /** The trace also has every packet. */
-  readonly packets?: boolean | undefined;
+  /** "logs": the trace also has the logs of the nodes. "packets": these, and every packet. */
+  readonly detail?: string | undefined;
 }
 
 /** Above those of any system, so that no real process has them. */
@@ -80,7 +81,7 @@ export class World {
   readonly #failures = new Set<(error: unknown) => void>();
   #pids = 0;
 
-  constructor(seed: number, { trace, packets }: WorldOptions = {}) {
+  constructor(seed: number, { trace, detail }: WorldOptions = {}) {
     if (current !== undefined) throw new Error('One world exists at a time.');
     current = this;
     const { scheduler } = this;
@@ -99,7 +100,8 @@ export class World {
     this.#useOwnFolder();
     const home = { XDG_STATE_HOME: join(this.dir, 'state'), XDG_CONFIG_HOME: join(this.dir, 'config') };
     this.#main = this.#newProcess([], { ...realProcess.env, ...home }, '', () => {});
-    if (packets)
+    if (detail === 'logs' || detail === 'packets') this.#traceLogs();
+    if (detail === 'packets')
       this.network.onPacket = ({ remotePort, localPort }, packet) =>
         this.log(`${remotePort} > ${localPort} ${describePacket(packet)}`);
   }
@@ -174,6 +176,17 @@ export class World {
       },
       onOutput: (text) => this.#trace && this.log(text.trimEnd().replace(/^/gm, '    ')),
     });
+  }
+
+  #traceLogs(): void {
+    const { prototype } = InProcessNode;
+    const { startOptions } = prototype;
+    const logOf = (port: number) => (line: string) =>
+      this.log(`${port} ${line.replace(/^.*?\d\.\d{3} /, '')}`);
+    prototype.startOptions = function (data) {
+      return { ...startOptions.call(this, data), log: logOf(this.port) };
+    };
+    this.#restore.push(() => Object.assign(prototype, { startOptions }));
   }
 
   /** Nodes name their files by process ID and port, which are the same in other worlds. */

@@ -1,0 +1,224 @@
+/** The commands that an operator can give next, and what each has done if it exits with 0. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { World } from '../world/world.ts';
+import { type Application, usedSlots } from './application.ts';
+import { type Cluster, type Node, slotCount } from './cluster.ts';
+
+export interface Command {
+  readonly args: readonly string[];
+  /** The slots with keys that it may move. */
+  readonly slots?: readonly number[];
+  /** Undefined if it has done its work. `hadFailover`: roles may have changed by themselves. */
+  whyNotDone(hadFailover: boolean, output: string): string | undefined;
+}
+
+export interface Situation {
+  readonly world: World;
+  readonly cluster: Cluster;
+  readonly application: Application;
+  /** The address of a member. */
+  readonly seed: string;
+}
+
+/** Undefined if the command makes no sense now. */
+type Choice = (situation: Situation) => Command | undefined;
+
+/** Masters with more slots are not emptied, which would take most of the time of a search. */
+const fewSlots = 200;
+
+const unless = (holds: boolean, problem: string): string | undefined => (holds ? undefined : problem);
+
+function some<Item>(world: World, items: readonly Item[]): Item | undefined {
+  return items.length === 0 ? undefined : world.pick(items);
+}
+
+function usedSlotsOf(cluster: Cluster, master: Node): number[] {
+  return usedSlots.filter((slot) => cluster.ownersOf(slot).includes(master));
+}
+
+function whyNotMember(cluster: Cluster, node: Node): string | undefined {
+  const { members } = cluster;
+  const isKnown = members.includes(node) && cluster.knowersOf(node.id).length === members.length;
+  return unless(isKnown, `not all nodes know ${node.address}`);
+}
+
+function whyNotGone(cluster: Cluster, id: string): string | undefined {
+  return cluster.knowersOf(id).map(({ address }) => `${address} still knows the node`)[0];
+}
+
+export function create(cluster: Cluster): Command {
+  const nodes = cluster.all.slice(0, 6);
+  return {
+    args: ['create', ...nodes.map(({ address }) => address), '--replicas', '1', '--yes'],
+    whyNotDone: () =>
+      nodes.map((node) => whyNotMember(cluster, node)).find(Boolean) ??
+      unless(
+        cluster.owners.length === 3 && cluster.owners.every((node) => cluster.replicasOf(node).length === 1),
+        'there are not three masters with a replica each',
+      ),
+  };
+}
+
+const reshardRange: Choice = ({ world, cluster, seed }) => {
+  const target = world.pick(cluster.masters);
+  const foreign = usedSlots.filter((slot) => !cluster.ownersOf(slot).includes(target));
+  const slots = foreign.slice(world.random.below(foreign.length)).slice(0, 1 + world.random.below(8));
+  if (slots.length === 0) return undefined;
+  return {
+    args: ['reshard', seed, '--range', slots.join(), '--to', target.address, '--yes'],
+    slots,
+    whyNotDone: () =>
+      unless(
+        slots.every((slot) => cluster.ownersOf(slot).includes(cluster.masterOf(target))),
+        'the target lacks slots',
+      ),
+  };
+};
+
+const reshardCount: Choice = ({ world, cluster, seed }) => {
+  const target = world.pick(cluster.masters);
+  const count = 1 + world.random.below(30);
+  const before = slotCount(target);
+  return {
+    args: ['reshard', seed, '--from', 'all', '--to', target.address, '--slots', String(count), '--yes'],
+    slots: usedSlots,
+    whyNotDone(_, output) {
+      // As in redis-cli, the shares of the sources are rounded down.
+      const wanted = before + Number(/can give only (\d+)/.exec(output)?.[1] ?? count);
+      return unless(slotCount(cluster.masterOf(target)) === wanted, `the target has not ${wanted} slots`);
+    },
+  };
+};
+
+const rebalance: Choice = ({ cluster, seed }) => {
+  const small = cluster.masters.filter((node) => slotCount(node) < fewSlots);
+  const weights = small.flatMap(({ id }) => ['--weight', `${id}=0.004`]);
+  return {
+    args: ['rebalance', seed, '--use-empty-masters', ...weights, '--yes'],
+    slots: usedSlots,
+    whyNotDone: () =>
+      unless(
+        small.every((node) => slotCount(cluster.masterOf(node)) > 0),
+        'a master has no slots',
+      ),
+  };
+};
+
+const drain: Choice = ({ world, cluster, seed }) => {
+  const node = some(
+    world,
+    cluster.owners.filter((master) => slotCount(master) < fewSlots),
+  );
+  return (
+    node && {
+      args: ['drain', seed, node.address, '--yes'],
+      slots: usedSlotsOf(cluster, node),
+      whyNotDone: () =>
+        unless(
+          cluster.owners.every((master) => slotCount(master) >= fewSlots) || slotCount(node) === 0,
+          'the node still has slots',
+        ),
+    }
+  );
+};
+
+const addMaster: Choice = ({ world, cluster, seed }) => {
+  const node = some(world, cluster.spares);
+  return node && { args: ['add-node', node.address, seed], whyNotDone: () => whyNotMember(cluster, node) };
+};
+
+const addReplica: Choice = ({ world, cluster, seed }) => {
+  const [node, master] = [some(world, cluster.spares), world.pick(cluster.owners)];
+  return (
+    node && {
+      args: ['add-node', node.address, seed, '--replica', '--master-id', master.id],
+      whyNotDone: (hadFailover) =>
+        whyNotMember(cluster, node) ??
+        unless(hadFailover || cluster.masterOf(node) === master, 'the node is no replica of that master'),
+    }
+  );
+};
+
+/** Leaves each large shard a replica. */
+const delNode: Choice = ({ world, cluster }) => {
+  const isSpare = (node: Node): boolean => {
+    const master = cluster.masterOf(node);
+    return slotCount(master) < fewSlots || (master !== node && cluster.replicasOf(master).length > 1);
+  };
+  const node = some(world, cluster.members.filter(isSpare));
+  if (node === undefined) return undefined;
+  const { id } = node;
+  const seed = world.pick(cluster.members.filter((other) => other !== node)).address;
+  return {
+    args: ['del-node', seed, node.address, ...(slotCount(node) > 0 ? ['--drain'] : []), '--yes'],
+    slots: usedSlotsOf(cluster, node),
+    whyNotDone: () => whyNotGone(cluster, id),
+  };
+};
+
+const replaceNode: Choice = ({ world, cluster }) => {
+  const [fresh, old] = [some(world, cluster.spares), world.pick([...cluster.owners, ...cluster.replicas])];
+  const { id } = old;
+  const seed = world.pick(cluster.members.filter((other) => other !== old)).address;
+  return (
+    fresh && {
+      args: ['replace-node', seed, old.address, fresh.address, '--yes'],
+      whyNotDone: () => whyNotMember(cluster, fresh) ?? whyNotGone(cluster, id),
+    }
+  );
+};
+
+const failover: Choice = ({ world, cluster, seed }) => {
+  const node = some(
+    world,
+    cluster.replicas.filter((replica) => slotCount(cluster.masterOf(replica)) > 0),
+  );
+  return (
+    node && {
+      args: ['failover', seed, node.address, '--yes'],
+      whyNotDone: (hadFailover) =>
+        unless(hadFailover || cluster.owners.includes(node), 'the node has no slots'),
+    }
+  );
+};
+
+const backup: Choice = ({ world, application, seed }) => {
+  const dir = join(world.dir, `backup-${world.random.hex(6)}`);
+  const before = new Set(application.entries);
+  return {
+    args: ['backup', seed, dir],
+    whyNotDone() {
+      const text = readdirSync(dir)
+        .map((name) => readFileSync(join(dir, name), 'latin1'))
+        .join();
+      const lacking = application.entries.filter((entry) => before.has(entry) && !text.includes(entry));
+      return unless(lacking.length === 0, `the backup lacks ${lacking.join('')}`);
+    },
+  };
+};
+
+const setConfig: Choice = ({ world, cluster, seed }) => {
+  const value = 100 + world.random.below(1000);
+  return {
+    args: ['config', 'set', seed, 'slowlog-max-len', String(value), '--yes'],
+    // A node that restarts forgets it.
+    whyNotDone: (hadFailover) =>
+      unless(
+        hadFailover || cluster.members.every(({ parts }) => parts.config.number('slowlog-max-len') === value),
+        'a node has the old value',
+      ),
+  };
+};
+
+const choices = [
+  ...[reshardRange, reshardRange, reshardRange, reshardCount, rebalance, drain, drain],
+  ...[addMaster, addMaster, addReplica, delNode, delNode, replaceNode, failover, failover, backup, setConfig],
+];
+
+export function nextCommand(situation: Situation): Command {
+  for (;;) {
+    const command = situation.world.pick(choices)(situation);
+    if (command !== undefined) return command;
+  }
+}

@@ -1,0 +1,102 @@
+/** What can happen to a node, to the network or to trib while a command runs. Each fault resolves when it is over. */
+import { keepBusy } from '../world/dispatch.ts';
+import type { Child, World } from '../world/world.ts';
+import type { Application } from './application.ts';
+import type { Cluster, Node } from './cluster.ts';
+
+export interface Moment {
+  readonly world: World;
+  readonly cluster: Cluster;
+  readonly application: Application;
+  readonly trib: Child;
+  /** The victim. */
+  readonly node: Node;
+}
+
+type Fault = (moment: Moment) => Promise<void>;
+
+/** Too short for any node to suspect another. */
+function briefly({ world, cluster }: Moment): Promise<void> {
+  return world.sleep(1 + world.random.below(Math.min(cluster.nodeTimeoutMs / 4, 1500)));
+}
+
+/** trib must outlast these without a doubt. */
+export const passingFaults: Record<string, Fault> = {
+  async 'a short pause'(moment) {
+    moment.node.pause();
+    await briefly(moment);
+    moment.node.resume();
+  },
+  async 'a short partition'(moment) {
+    const reconnect = moment.cluster.isolate(moment.node);
+    await briefly(moment);
+    reconnect();
+  },
+  async 'a busy script'({ world, cluster, node }) {
+    const end = keepBusy(cluster.masterOf(node));
+    await world.sleep(world.pick([5, 100, 1000, 3000]));
+    end();
+  },
+  async 'a new snapshot for its replicas'({ cluster, node }) {
+    const { propagation, clients } = cluster.masterOf(node).parts;
+    for (const client of [...clients.all()]) if (client.kind === 'replica') client.destroy();
+    // More than the backlog holds.
+    propagation.feed(0, ['PING', '.'.repeat(40_000)]);
+  },
+  async 'lost packets'({ world, node }) {
+    const untilMs = world.scheduler.timeMs + 200 * 2 ** world.random.below(3);
+    for (const socket of world.network.sockets)
+      if (socket.localPort === node.port || socket.remotePort === node.port) socket.holdUntil(untilMs);
+  },
+  async 'a reset of its connections with trib'({ world, node, trib }) {
+    for (const socket of world.network.sockets)
+      if (socket.owner === trib.owner && socket.remotePort === node.port) socket.reset();
+  },
+};
+
+/** Longer than a failover takes, or not. */
+function outage({ world, cluster }: Moment): Promise<void> {
+  return world.sleep(world.pick([300, cluster.nodeTimeoutMs, 2 * cluster.nodeTimeoutMs + 2000]));
+}
+
+/** A failover loses the writes that the elected replica lacks. */
+function losingLag(fault: Fault): Fault {
+  return async (moment) => {
+    const { world, cluster, application, node } = moment;
+    const offsets = cluster.replicasOf(node).map(({ report }) => (report?.linkUp ? report.offset : -1));
+    const sinceMs = world.scheduler.timeMs;
+    await fault(moment);
+    // A master that returns accepts writes until it hears of its successor.
+    await world.sleep(1000);
+    if (offsets.length > 0) application.excuse(node, Math.min(...offsets), sinceMs);
+  };
+}
+
+export const nodeFaults: Record<string, Fault> = {
+  'a crash': losingLag(async (moment) => {
+    await moment.node.kill();
+    await outage(moment);
+    await moment.node.restart();
+  }),
+  'a long pause': losingLag(async (moment) => {
+    moment.node.pause();
+    await outage(moment);
+    moment.node.resume();
+  }),
+  'a long partition': losingLag(async (moment) => {
+    const reconnect = moment.cluster.isolate(moment.node);
+    await outage(moment);
+    reconnect();
+  }),
+  async 'a failover by another operator'({ world, cluster, node }) {
+    const [replica] = cluster.replicasOf(cluster.masterOf(node));
+    // It is refused if the replica is not ready.
+    await replica?.failover().catch(() => {});
+    await world.sleep(5000);
+  },
+};
+
+export const tribFaults: Record<string, Fault> = {
+  'kill -9 of trib': async ({ trib }) => trib.kill('SIGKILL'),
+  'Ctrl-C': async ({ trib }) => trib.kill('SIGINT'),
+};
