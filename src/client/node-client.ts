@@ -1,8 +1,7 @@
 /**
- * Sends commands to one node. Connects and authenticates when needed, and reconnects after a failure. A command whose
- * reply was lost is only repeated if the caller marks it as repeatable; one that the node has put off is (waiting.ts).
- * The pool gives each client the proof that its
- * connections must pass.
+ * Sends commands to one node. Connects and logs in (login.ts) when needed, and reconnects after a failure. A command whose
+ * reply was lost is only repeated if the caller marks it as repeatable; one that the node has put off always is
+ * (waiting.ts). The pool gives each client the proof that its connections must pass.
  */
 
 import { isIP } from 'node:net';
@@ -11,15 +10,7 @@ import { TribError } from '../core/errors.ts';
 import { growing, retry } from '../core/poll.ts';
 import { type Address, type Credentials, formatAddress } from '../protocol/text/addresses.ts';
 import { type InfoFields, parseInfo } from '../protocol/text/info.ts';
-import { hasBug, hasTrait } from '../protocol/text/releases.ts';
-import {
-  hasNoSuchDatabase,
-  isAuthArityError,
-  isMaxClients,
-  isSentinelInfo,
-  needsNoPassword,
-  versionOf,
-} from '../protocol/text/server-replies.ts';
+import { isMaxClients } from '../protocol/text/server-replies.ts';
 import { Allowance } from './allowance.ts';
 import {
   type Command,
@@ -33,19 +24,17 @@ import {
 } from './command.ts';
 import { Connection } from './connection.ts';
 import type { DialOptions } from './dial.ts';
+import { authenticate, type LoginOptions, select, stopTouching } from './login.ts';
 import { Occupancy } from './occupancy.ts';
 import { OtherServer, type Proof } from './proof.ts';
 import type { SocksProxy } from './proxy.ts';
 import { isWaitedFor, reasonToResend, type Waiting } from './waiting.ts';
 
-export interface ClientOptions extends DialOptions {
+export interface ClientOptions extends DialOptions, LoginOptions {
   /** The database to select on every connection. Default: 0. */
   readonly database?: number;
   /** Reads do not count as use of a key for LRU and LFU, where that is safe. Only for clients that write no keys. */
   readonly noTouch?: boolean;
-  readonly credentials: Credentials | undefined;
-  /** While the password is being changed: the new one, for nodes that refuse that of `credentials`. */
-  readonly nextPassword?: string | undefined;
   /** Takes the place of `proxy` for the source of an import, a sync or a comparison. */
   readonly sourceProxy?: SocksProxy | undefined;
   /** The credentials belong to one cluster: do not try them at an address only to learn whether it is a member. */
@@ -78,15 +67,6 @@ export interface RequestOptions {
 const retryPauseMs = growing(20, 500);
 /** The longest retry timeout for a node that has never replied. */
 const unprovenRetryMs = 1000;
-
-/** The database does not exist on the node. */
-export class NoSuchDatabase extends TribError {
-  constructor(address: Address, database: number) {
-    super('failed', `${formatAddress(address)} has no database ${database}.`, {
-      hint: 'Valkey 9 has several databases in a cluster (cluster-databases); other servers have database 0 only.',
-    });
-  }
-}
 
 /** A connection with its history. Discovery shares it with the client of the node that it has found. */
 export class Link {
@@ -352,7 +332,7 @@ export class NodeClient {
         Promise.reject(second instanceof TribError ? error : second),
       );
     });
-    if (database !== 0) await this.#select(connection, database, timeoutMs);
+    if (database !== 0) await select(connection, database, timeoutMs);
     if (noTouch) await stopTouching(connection, timeoutMs);
     if (this.#closed) connection.close();
     this.#connection = connection;
@@ -362,10 +342,9 @@ export class NodeClient {
   }
 
   async #openProven(address: Address, timeoutMs: number): Promise<Connection> {
-    const { credentials } = this.#options;
     const connection = await Connection.open(address, this.#clock, this.#options);
     try {
-      if (credentials !== undefined) await this.#authenticate(connection, credentials, timeoutMs);
+      if (await authenticate(connection, this.#options, timeoutMs)) this.#link.usesPassword = true;
       await this.#proof?.require(connection, timeoutMs);
       return connection;
     } catch (error) {
@@ -373,63 +352,4 @@ export class NodeClient {
       throw error;
     }
   }
-
-  async #select(connection: Connection, database: number, timeoutMs: number): Promise<void> {
-    const command = ['SELECT', database];
-    const [reply] = await connection.send([command], timeoutMs);
-    if (!(reply instanceof ReplyError)) return;
-    connection.close();
-    if (hasNoSuchDatabase(reply.message)) throw new NoSuchDatabase(this.address, database);
-    throw refusal(this.address, command, reply);
-  }
-
-  async #authenticate(
-    connection: Connection,
-    credentials: Credentials,
-    timeoutMs: number,
-    mayRenew = true,
-  ): Promise<void> {
-    const { username, password } = credentials;
-    // AUTH without a username authenticates as "default", and is the only form before 6.0.
-    const command =
-      username === undefined || username === 'default' ? ['AUTH', password] : ['AUTH', username, password];
-    const [reply] = await connection.send([command], timeoutMs);
-    if (!(reply instanceof ReplyError)) {
-      this.#link.usesPassword = true;
-      return;
-    }
-    // The node requires no password, so continue without it.
-    if (needsNoPassword(reply.message)) return;
-    // Sentinels often have no users, although their masters do.
-    const [info] = await connection.send([['INFO', 'server']], timeoutMs);
-    if (Buffer.isBuffer(info) && isSentinelInfo(parseInfo(info.toString()))) return;
-    if (username !== undefined && isAuthArityError(reply.message)) {
-      throw new TribError(
-        'auth',
-        `${formatAddress(this.address)} has no users: it is older than Redis 6.0.`,
-        {
-          hint: 'Leave out --user: before Redis 6.0, the password is enough.',
-        },
-      );
-    }
-    const { nextPassword = password } = this.#options;
-    if (nextPassword !== password)
-      return this.#authenticate(connection, { username, password: nextPassword }, timeoutMs, false);
-    if (mayRenew && (await credentials.renew?.(password)))
-      return this.#authenticate(connection, credentials, timeoutMs, false);
-    const ofChange = this.#options.nextPassword
-      ? ' If only some nodes have the new password, log in with the old one and set the same new one.'
-      : '';
-    throw new TribError('auth', `${formatAddress(this.address)} refused the password (${reply.code}).`, {
-      hint: `Check ${credentials.renew === undefined ? '--pass or REDISCLI_AUTH' : '--pass-command'}, and --user.${ofChange}`,
-    });
-  }
-}
-
-/** Leaves the connection as it is unless the server names a release that is known to be safe. */
-async function stopTouching(connection: Connection, timeoutMs: number): Promise<void> {
-  const [reply] = await connection.send([['INFO', 'server']], timeoutMs);
-  const version = versionOf(parseInfo(String(reply)));
-  if (hasTrait(version, 'no-touch') && !hasBug(version, 'crashes-with-no-touch'))
-    await connection.send([['CLIENT', 'NO-TOUCH', 'ON']], timeoutMs);
 }

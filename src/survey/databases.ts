@@ -2,8 +2,10 @@
  * Finds the databases of a node. Valkey 9 can have several in a cluster (`cluster-databases`), but COUNTKEYSINSLOT,
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
+
 import type { Command, Reply } from '../client/command.ts';
-import { type NodeClient, NoSuchDatabase } from '../client/node-client.ts';
+import { NoSuchDatabase } from '../client/login.ts';
+import type { NodeClient } from '../client/node-client.ts';
 import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
 
 /** Command that lists databases with keys; `databasesIn` parses the reply. */

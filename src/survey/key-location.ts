@@ -1,7 +1,8 @@
 /** Finds the node that has a key, following redirections as a client does, and reads its type and size. Only reads. */
 
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
-import { type NodeClient, NoSuchDatabase } from '../client/node-client.ts';
+import { NoSuchDatabase } from '../client/login.ts';
+import type { NodeClient } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { describeState } from '../cluster/node-state.ts';

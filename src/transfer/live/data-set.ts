@@ -1,7 +1,8 @@
 /** Gives access to the keys of a cluster or server while its masters fail over and its slots move. */
 
 import { type Command, type EncodedCommands, NotNow, type Reply, ReplyError } from '../../client/command.ts';
-import { type NodeClient, NoSuchDatabase } from '../../client/node-client.ts';
+import { NoSuchDatabase } from '../../client/login.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { ClientPool } from '../../client/pool.ts';
 import type { CrashWatch } from '../../context/guards/crash-watch.ts';

@@ -1,6 +1,6 @@
 /** Finds the keys that pass a filter, on several masters at once and through failovers, and reports the progress. */
 
-import { NoSuchDatabase } from '../../client/node-client.ts';
+import { NoSuchDatabase } from '../../client/login.ts';
 import type { Context } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { interleave } from '../../core/interleave.ts';
