@@ -54,7 +54,7 @@ export class Connection {
   runId: string | undefined;
   readonly #socket: Socket;
   readonly #clock: Clock;
-  readonly #isTls: boolean;
+  readonly #options: DialOptions;
   readonly #pending: Batch[] = [];
   readonly #parser: RedisParser;
   readonly #unparsed: Buffer[] = [];
@@ -69,20 +69,21 @@ export class Connection {
   readonly #onError = (error: Error): void =>
     this.#fail(tlsFailure(this.address, error) ?? this.#lost(messageOf(error)));
   readonly #onClose = (): void => {
-    if (!this.closed) this.#fail(this.#lost('the node closed it'));
+    const closer = this.#options.proxy === undefined ? 'the node' : 'the proxy or the node';
+    if (!this.closed) this.#fail(this.#lost(`${closer} closed it`));
   };
   #hasReplied = false;
   #lastDataMs = 0;
   #end: TribError | undefined;
 
-  private constructor(address: Address, socket: Socket, clock: Clock, { tls, proxy }: DialOptions) {
+  private constructor(address: Address, socket: Socket, clock: Clock, options: DialOptions) {
     this.address = address;
     // A dual-stack socket reports IPv4 addresses in IPv6 notation.
     const ip = socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/i, '');
-    this.remoteIp = (proxy === undefined && ip) || address.host;
+    this.remoteIp = (options.proxy === undefined && ip) || address.host;
     this.#socket = socket;
     this.#clock = clock;
-    this.#isTls = tls !== undefined;
+    this.#options = options;
     this.#parser = new RedisParser({
       returnBuffers: true,
       returnReply: (reply: Parsed) => this.#onReply(convertErrors(reply)),
@@ -158,11 +159,12 @@ export class Connection {
 
   /** If the connection breaks before its first reply, the cause may be TLS, so add a hint. */
   #lost(reason: string): ConnectionLost {
-    if (this.#hasReplied) return lost(this.address, reason);
-    const hint = this.#isTls
-      ? 'If the node asks for a certificate, give --cert and --key.'
-      : 'If the port is one for TLS, give --tls.';
-    return lost(this.address, reason, hint);
+    const { tls, proxy } = this.#options;
+    const hint =
+      tls === undefined
+        ? 'If the port is one for TLS, give --tls.'
+        : 'If the node asks for a certificate, give --cert and --key.';
+    return lost(this.address, reason, this.#hasReplied ? undefined : hint, proxy);
   }
 
   #parse(): void {
@@ -201,7 +203,8 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
   return new TribError('timeout', message);
 }
 
-export function lost(address: Address, reason: string, hint?: string): ConnectionLost {
-  const message = `The connection to ${formatAddress(address)} was lost: ${reason}.`;
+export function lost(address: Address, reason: string, hint?: string, proxy?: Address): ConnectionLost {
+  const way = proxy === undefined ? '' : ` through the proxy ${formatAddress(proxy)}`;
+  const message = `The connection to ${formatAddress(address)}${way} was lost: ${reason}.`;
   return new ConnectionLost(message, hint === undefined ? {} : { hint });
 }
