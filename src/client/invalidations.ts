@@ -45,7 +45,7 @@ export class Invalidations {
     { clock, timeoutMs, prefixes, onChange, onGap }: InvalidationOptions,
   ): Promise<Invalidations | ReplyError> {
     const connection = await listener.connect(timeoutMs);
-    const [listenerId, server] = await connection.send([clientId, ['INFO', 'server']], timeoutMs);
+    const [listenerId, server] = await listener.sendOn(connection, [clientId, ['INFO', 'server']], timeoutMs);
     if (listenerId instanceof ReplyError) return listenerId;
     const info = parseInfo(String(server));
     if (serverHasBug(info, 'crashes-with-tracking'))

@@ -279,17 +279,27 @@ export class NodeClient {
    * Returns a connection that is ready for commands. `timeoutMs` applies to the replies to AUTH, the proof and SELECT.
    * Throws a TribError: "connect", "auth", "timeout".
    */
-  async connect(timeoutMs?: number): Promise<Connection> {
-    const { waiting, replyTimeoutMs } = this.#options;
-    const connect = () =>
-      this.#connect(timeoutMs ?? replyTimeoutMs).catch((error: unknown) =>
-        error instanceof NotNow ? error : Promise.reject(error),
-      );
-    const refusalIn = (result: Connection | NotNow) =>
+  connect(timeoutMs?: number, waitMs = timeoutMs): Promise<Connection> {
+    return this.untilServed(() => this.#connect(timeoutMs ?? this.#options.replyTimeoutMs), waitMs);
+  }
+
+  /** Repeats work that uses up its connection, while it throws the NotNow of a server that loads or is busy. */
+  async untilServed<Result>(work: () => Promise<Result>, waitMs?: number): Promise<Result> {
+    const attempt = () =>
+      work().catch((error: unknown) => (error instanceof NotNow ? error : Promise.reject(error)));
+    const refusalIn = (result: Result | NotNow) =>
       result instanceof NotNow && isWaitedFor(result.cause) ? result.cause : undefined;
-    const result = await (waiting?.repeat(this.address, connect, refusalIn, timeoutMs) ?? connect());
+    const result = await (this.#options.waiting?.repeat(this.address, attempt, refusalIn, waitMs) ??
+      attempt());
     if (result instanceof NotNow) throw result;
     return result;
+  }
+
+  /** Like `pipeline` with repeatable commands, but never on another connection: this one has a state. */
+  sendOn(connection: Connection, commands: readonly Command[], timeoutMs: number): Promise<Reply[]> {
+    const send = () => connection.send(commands, timeoutMs);
+    const refusalIn = (replies: Reply[]) => replies.find(isWaitedFor);
+    return this.#options.waiting?.repeat(this.address, send, refusalIn) ?? send();
   }
 
   #connect(timeoutMs: number): Promise<Connection> {

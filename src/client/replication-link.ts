@@ -12,9 +12,10 @@ import { RequestParser } from '../protocol/resp/request-parser.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import type { InfoFields } from '../protocol/text/info.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
-import { type Command, ConnectionLost, encodeCommands, ReplyError } from './command.ts';
+import { type Command, ConnectionLost, encodeCommands, ReplyError, refusal } from './command.ts';
 import type { NodeClient } from './node-client.ts';
 import { SocketReader } from './socket-reader.ts';
+import { isWaitedFor } from './waiting.ts';
 
 const capabilities = ['REPLCONF', 'capa', 'eof', 'capa', 'psync2'];
 const handshakeMs = 3000;
@@ -59,7 +60,12 @@ export interface StreamRequest {
 }
 
 /** Takes over the connection of `client`. Ends by throwing a TribError. */
-export async function readStream(client: NodeClient, request: StreamRequest): Promise<never> {
+export function readStream(client: NodeClient, request: StreamRequest): Promise<never> {
+  // Waits only briefly: another node may have the stream.
+  return client.untilServed(() => followStream(client, request), handshakeMs);
+}
+
+async function followStream(client: NodeClient, request: StreamRequest): Promise<never> {
   const { id, offset, clock, signal } = request;
   const reader = new SocketReader(client.address, await takeOver(client, []), {
     clock,
@@ -72,6 +78,8 @@ export async function readStream(client: NodeClient, request: StreamRequest): Pr
   try {
     reader.send(['PSYNC', id, offset + 1]);
     const reply = (await reader.line()).trim();
+    const cause = new ReplyError(reply.slice(1));
+    if (isWaitedFor(cause)) throw refusal(client.address, ['PSYNC'], cause);
     if (!reply.startsWith('+CONTINUE'))
       throw new ConnectionLost(`${name} replied to PSYNC: ${reply.slice(1)}`);
     request.onStart(reply.split(' ')[1] ?? id);
@@ -93,6 +101,10 @@ export async function readStream(client: NodeClient, request: StreamRequest): Pr
 /** Older servers reject some options, which does no harm. */
 async function takeOver(client: NodeClient, options: readonly Command[]): Promise<Socket> {
   const connection = await client.connect(handshakeMs);
-  await connection.send([['CLIENT', 'SETNAME', 'trib-sync'], capabilities, ...options], handshakeMs);
+  await client.sendOn(
+    connection,
+    [['CLIENT', 'SETNAME', 'trib-sync'], capabilities, ...options],
+    handshakeMs,
+  );
   return connection.detach();
 }

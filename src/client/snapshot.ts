@@ -13,10 +13,11 @@ import {
   isAccessDenied,
   vectorSetCapability,
 } from '../protocol/text/server-replies.ts';
-import type { Command } from './command.ts';
+import { type Command, NotNow, ReplyError } from './command.ts';
 import type { Connection } from './connection.ts';
 import type { NodeClient } from './node-client.ts';
 import { type ReaderOptions, SocketReader } from './socket-reader.ts';
+import { isWaitedFor } from './waiting.ts';
 
 export interface Snapshot {
   /** Size of the file. Undefined if the node streams it and does not know the size in advance. */
@@ -44,10 +45,14 @@ const preparations: readonly Command[] = [
  * Takes over the connection of `client`. Resolves when the transfer begins. The snapshot is never older than the call.
  * Throws a TribError.
  */
-export async function readSnapshot(client: NodeClient, options: ReaderOptions): Promise<Snapshot> {
+export function readSnapshot(client: NodeClient, options: ReaderOptions): Promise<Snapshot> {
+  return client.untilServed(() => requestSnapshot(client, options));
+}
+
+async function requestSnapshot(client: NodeClient, options: ReaderOptions): Promise<Snapshot> {
   const connection = await client.connect();
-  for (const command of preparations) await connection.send([command], options.silenceMs);
-  await untilNoSave(connection, options);
+  for (const command of preparations) await client.sendOn(connection, [command], options.silenceMs);
+  await untilNoSave(client, connection, options);
   const reader = new SocketReader(client.address, connection.detach(), options);
   try {
     reader.send(['SYNC']);
@@ -67,24 +72,23 @@ export async function readSnapshot(client: NodeClient, options: ReaderOptions): 
 
 /** A server that is saving a file for another client would answer SYNC with that file, which lacks later writes. */
 async function untilNoSave(
+  client: NodeClient,
   connection: Connection,
   { clock, silenceMs, signal }: ReaderOptions,
 ): Promise<void> {
   const isIdle = async (): Promise<boolean> => {
-    const [info] = await connection.send([['INFO', 'persistence']], silenceMs);
+    const [info] = await client.sendOn(connection, [['INFO', 'persistence']], silenceMs);
     return parseInfo(String(info)).get('rdb_bgsave_in_progress') !== '1';
   };
   await poll(isIdle, { clock, signal, pauseMs: growing(5, 200) });
 }
 
 function snapshotError(address: Address, header: string): TribError {
-  const reason = header.replace(/^-/, '').trim();
-  const isPermission = isAccessDenied(reason);
-  return new TribError(
-    isPermission ? 'auth' : 'failed',
-    `${formatAddress(address)} did not send a snapshot: ${reason}`,
-    isPermission ? { hint: 'The user needs the commands SYNC and REPLCONF.' } : {},
-  );
+  const cause = new ReplyError(header.replace(/^-/, '').trim());
+  const message = `${formatAddress(address)} did not send a snapshot: ${cause.message}`;
+  if (isAccessDenied(cause.message))
+    return new TribError('auth', message, { hint: 'The user needs the commands SYNC and REPLCONF.' });
+  return isWaitedFor(cause) ? new NotNow(message, { cause }) : new TribError('failed', message);
 }
 
 async function* untilSize(reader: SocketReader, sizeBytes: number): AsyncGenerator<Buffer, void> {

@@ -33,7 +33,11 @@ export class Subscription {
   }
 
   /** Uses up the connection of `client`. Resolves when the node has confirmed. Throws a TribError. */
-  static async open(client: NodeClient, options: SubscriptionOptions): Promise<Subscription> {
+  static open(client: NodeClient, options: SubscriptionOptions): Promise<Subscription> {
+    return client.untilServed(() => Subscription.#subscribe(client, options), options.timeoutMs);
+  }
+
+  static async #subscribe(client: NodeClient, options: SubscriptionOptions): Promise<Subscription> {
     const { channel, clock, timeoutMs, onMessage } = options;
     const socket = (await client.connect(timeoutMs)).detach();
     const where = formatAddress(client.address);

@@ -69,8 +69,8 @@ export async function probeRights(
   const node = formatAddress(client.address);
   try {
     // A connection, unlike a client, never reconnects: that would execute what was meant to be queued.
-    const connection = await client.connect(replyTimeoutMs);
-    const send: Send = (sent) => connection.send(sent, replyTimeoutMs);
+    const connection = await client.connect(replyTimeoutMs, Number.POSITIVE_INFINITY);
+    const send: Send = (sent) => client.sendOn(connection, sent, replyTimeoutMs);
     const user = client.acceptedCredentials?.username ?? 'default';
     const reasons = await reasonsOf(send, user, commands, keys).finally(() => connection.close());
     return [...reasons].flatMap(([command, why]) => (why === undefined ? [] : [{ node, command, why }]));

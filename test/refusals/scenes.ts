@@ -432,6 +432,18 @@ export const scenes: Readonly<Record<string, (onEnd: Cleanup) => Promise<Scene>>
       },
     );
   },
+  async backup(onEnd) {
+    const { scene, seeds, cluster, large } = await startShards(onEnd);
+    const dir = folder(onEnd);
+    return scene(
+      (options) => trib.backup({ ...options, seeds, dir }),
+      async () => {
+        for (const key of keys) await cluster.masterOf(key).call('DEL', key);
+        await succeed(trib.restore({ seeds, dir }));
+        expect(await lacking(large.port, keys)).toEqual([]);
+      },
+    );
+  },
   async restore(onEnd) {
     const { scene, seeds, cluster, large } = await startShards(onEnd, true);
     const dir = folder(onEnd);
