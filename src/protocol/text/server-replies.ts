@@ -29,6 +29,11 @@ export function failsForNow(text: string): boolean {
   return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);
 }
 
+/** The reply of its target that MIGRATE passes on; any other text unchanged. */
+export function replyOfTarget(text: string): string {
+  return text.replace(/^ERR Target instance replied with error: /, '');
+}
+
 /** The slot is being migrated to another node, or already belongs to it. */
 export function isRedirection(text: string): boolean {
   return /^(ASK|MOVED|TRYAGAIN)\b/.test(text);

@@ -25,7 +25,13 @@ import { addressForPeers } from '../../survey/peer-address.ts';
 import { swapDatabase } from '../../transfer/live/from-db.ts';
 import { nameOfKey } from '../../transfer/live/scope.ts';
 import { compareCopies } from '../../transfer/migrate/compare-copies.ts';
-import { cannotSend, judgeMigrate, transferRetries, type Verdict } from '../../transfer/migrate/migrate.ts';
+import {
+  cannotSend,
+  judgeMigrate,
+  transferPauseMs,
+  transferTimeoutMs,
+  type Verdict,
+} from '../../transfer/migrate/migrate.ts';
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
@@ -134,9 +140,9 @@ export class Migrator {
     // Slots may have moved since the keys were listed.
     const unsent: Unsent = { groups: this.#byOwner(batch), later: [], last: batch };
     return retry((attempt) => this.#sendGroups(source, unsent, attempt), {
-      ...transferRetries,
       clock,
-      timeoutMs: () => this.#timeoutMs,
+      pauseMs: transferPauseMs,
+      timeoutMs: (error) => this.#timeoutMs(error),
       isTemporary,
       onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
       giveUp: (error, waitedMs) => {
@@ -154,8 +160,9 @@ export class Migrator {
     });
   }
 
-  get #timeoutMs(): number {
-    return this.result.written + this.result.already > 0 ? transferRetries.timeoutMs : firstTimeoutMs;
+  #timeoutMs({ cause }: Error): number {
+    const hasSent = this.result.written + this.result.already > 0;
+    return transferTimeoutMs(this.#context, cause, hasSent ? undefined : firstTimeoutMs);
   }
 
   /** Throws a temporary error when all keys that are left have to wait, or the time is over. */
@@ -175,7 +182,7 @@ export class Migrator {
         const { now, waits } = partition(group.keys, error);
         later.push(...waits);
         if (now.length > 0) groups.push({ ...group, keys: now });
-        if (groups.length === 0 || attempt.elapsedMs > this.#timeoutMs) throw error;
+        if (groups.length === 0 || attempt.elapsedMs > this.#timeoutMs(error)) throw error;
       }
     }
   }

@@ -5,7 +5,7 @@ import type { Context } from '../../context/context.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { transferRetries } from '../migrate/migrate.ts';
+import { transferPauseMs } from '../migrate/migrate.ts';
 import type { DataSet } from './data-set.ts';
 
 /** Shorter failures are normal while slots move. */
@@ -21,7 +21,7 @@ export async function retryUnavailable<T>(
   // The time counts from the first failure: the work itself may take long.
   const tryOnce = ({ count, renew }: Attempt) => (count === 1 ? work(false).finally(renew) : work(true));
   return retry(tryOnce, {
-    ...transferRetries,
+    pauseMs: transferPauseMs,
     clock,
     signal,
     timeoutMs: joinTimeoutMs,

@@ -4,6 +4,8 @@
  */
 
 import { type Command, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import { isWaitedFor } from '../../client/waiting.ts';
+import type { Context } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
 import { TribError } from '../../core/errors.ts';
 import { growing } from '../../core/poll.ts';
@@ -13,6 +15,7 @@ import {
   isAccessDenied,
   isBusyKeyError,
   isOutOfMemory,
+  replyOfTarget,
 } from '../../protocol/text/server-replies.ts';
 
 /** Target and options of a MIGRATE. */
@@ -64,15 +67,22 @@ export function replyTimeoutMs(timeoutMs: number): number {
 /** "gone": the source no longer has any of the keys. "busy": the target already has some of them. */
 export type Verdict = 'moved' | 'gone' | 'busy';
 
-/** For `retry`: keys that cannot be sent are given up after this time without progress. */
-export const transferRetries = { timeoutMs: 30_000, pauseMs: growing(20, 1000) };
+export const transferPauseMs = growing(20, 1000);
+
+/**
+ * Keys that cannot be sent are given up after this time without progress. `cause`: the reply behind the last failure. A
+ * node that loads or is busy has as long as it has for any request.
+ */
+export function transferTimeoutMs({ joinTimeoutMs }: Context, cause: unknown, usualMs = 30_000): number {
+  return isWaitedFor(cause) ? Math.max(usualMs, joinTimeoutMs) : usualMs;
+}
 
 /** Throws NotNow for temporary errors, a TribError for others. */
 export function judgeMigrate(reply: Reply, source: Address, target: Address): Verdict {
   if (!(reply instanceof ReplyError)) return String(reply) === 'NOKEY' ? 'gone' : 'moved';
   const text = reply.message;
   if (isBusyKeyError(text)) return 'busy';
-  if (failsForNow(text)) throw new NotNow(text);
+  if (failsForNow(text)) throw new NotNow(text, { cause: new ReplyError(replyOfTarget(text)) });
   if (isAccessDenied(text)) {
     throw new TribError('auth', `${formatAddress(target)} refused the keys sent by MIGRATE: ${text}`, {
       hint: 'Source and target must accept the same user and password, and the user needs the permission to run RESTORE.',

@@ -15,7 +15,7 @@ import { keysIn, listKeys } from '../../survey/slot-keys.ts';
 import { commandsOfReading } from '../read-copies.ts';
 import { type StuckKey, StuckSlot } from '../stuck-slot.ts';
 import { compareCopies } from './compare-copies.ts';
-import { cannotSend, judgeMigrate, transferRetries, type Verdict } from './migrate.ts';
+import { cannotSend, judgeMigrate, transferPauseMs, transferTimeoutMs, type Verdict } from './migrate.ts';
 import { Sender } from './sender.ts';
 import type { SizeGuard } from './size-guard.ts';
 
@@ -307,16 +307,13 @@ export class SlotDrainer {
     return keysIn(reply);
   }
 
-  #retry<Result>(
-    work: (attempt: Attempt) => Promise<Result>,
-    timeoutMs = transferRetries.timeoutMs,
-  ): Promise<Result> {
+  #retry<Result>(work: (attempt: Attempt) => Promise<Result>, usualMs?: number): Promise<Result> {
     const { source, targetForSource, lost, targetServes } = this.#ends;
     const { clock, emit } = this.#context;
     return retry(work, {
-      ...transferRetries,
       clock,
-      timeoutMs,
+      pauseMs: transferPauseMs,
+      timeoutMs: ({ cause }) => transferTimeoutMs(this.#context, cause, usualMs),
       isTemporary: (error): error is TribError => isTemporary(error) && lost?.signal.aborted !== true,
       onWait: ({ message }) => emit({ type: 'retrying', node: source.address, reason: message }),
       giveUp: (error, waitedMs) => {

@@ -24,7 +24,7 @@ import {
   differenceBetween,
   transferToleranceMs,
 } from '../copy-difference.ts';
-import { transferRetries } from '../migrate/migrate.ts';
+import { transferPauseMs, transferTimeoutMs } from '../migrate/migrate.ts';
 import { refuseOversized } from '../migrate/oversized.ts';
 import { commandsOfReading, readCopies } from '../read-copies.ts';
 import type { ServerClock } from '../server-clock.ts';
@@ -106,8 +106,9 @@ export class KeySender {
       return attempt.count === 1 && !hasFailed && !isOver() ? sendLeft(attempt) : round;
     };
     await poll(send, {
-      ...transferRetries,
       clock,
+      pauseMs: transferPauseMs,
+      timeoutMs: ({ cause }) => transferTimeoutMs(this.#context, cause),
       until: isOver,
       onWait: ({ node, reason }) => node && emit({ type: 'retrying', node, reason }),
       giveUp: ({ reason }, waitedMs) =>
@@ -238,6 +239,7 @@ export class KeySender {
     }
     if (reply.isPassing) {
       round.node = address;
+      round.cause = reply;
       round.retry(entry, reply.message);
       return;
     }
@@ -301,6 +303,7 @@ class Round {
   readonly again: Entry[] = [];
   /** Reason for the retry; "" after a redirection. */
   reason = '';
+  cause: unknown;
   node: Address | undefined;
 
   retry(entry: Entry, reason: string): void {
@@ -315,6 +318,7 @@ class Round {
     } catch (error) {
       if (!(error instanceof ConnectionLost || error instanceof NotNow)) throw error;
       this.reason = error.message;
+      this.cause = error.cause;
       this.node = node.address;
       return undefined;
     }
