@@ -22,7 +22,7 @@ import {
   migrationsIn,
 } from './migrations.ts';
 import { badMixtureOf } from './mixture.ts';
-import { describeAbsence, isGone } from './node-state.ts';
+import { coversSlots, describeAbsence } from './node-state.ts';
 import { findRefusedWrites } from './refused-writes.ts';
 import { slotsLeftOnReplicas } from './replica-slots.ts';
 import { findRisks } from './resilience.ts';
@@ -141,14 +141,12 @@ function openOnReplicas(topology: Topology): Finding[] {
   });
 }
 
-/** Slots without a master, and slots whose master is gone. One that runs but cannot be asked still covers its slots. */
+/** Slots without a master, and slots whose master is gone. */
 function uncoveredSlots(topology: Topology): Finding[] {
   const owners = slotOwners(topology);
   if (!owners.includes(undefined) && topology.nodes.every(({ silence }) => silence === undefined)) return [];
   const byOwner = groupBy(owners.keys(), (slot) => owners[slot]);
-  const unreachable = [...byOwner.keys()].filter(
-    (owner) => owner?.silence !== undefined && (isGone(topology, owner) || owner.refusal === 'not-clustered'),
-  );
+  const unreachable = [...byOwner.keys()].filter((owner) => owner && !coversSlots(topology, owner));
   return [undefined, ...unreachable].flatMap((owner) => {
     const its = byOwner.get(owner);
     if (its === undefined) return [];

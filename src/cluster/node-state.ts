@@ -44,6 +44,16 @@ export function isGone(topology: Topology, node: ClusterNode): boolean {
   return ['down', 'replaced', 'other-cluster'].includes(stateOf(topology, node));
 }
 
+/** True if the slots of a master count as covered. One that runs but cannot be asked still covers them. */
+export function coversSlots(topology: Topology, node: ClusterNode): boolean {
+  return node.silence === undefined || !(isGone(topology, node) || node.refusal === 'not-clustered');
+}
+
+/** True for a node that loads its data or runs a script, which will pass. */
+export function isPutOff({ refusal }: ClusterNode): boolean {
+  return refusal === 'loading' || refusal === 'busy';
+}
+
 /** True for a node that knows no other. */
 export function isAlone({ view }: Pick<ClusterNode, 'view'>): boolean {
   return view?.lines.filter(({ flags }) => !flags.includes('handshake')).length === 1;

@@ -3,9 +3,10 @@
 import type { Finding } from '../../cluster/finding.ts';
 import { hasErrors } from '../../cluster/health.ts';
 import type { Judge } from '../../cluster/judge.ts';
+import { isPutOff } from '../../cluster/node-state.ts';
 import { misplacedKeys, type SlotFacts, slotsInDoubt, slotsWithStrays } from '../../cluster/slot-facts.ts';
 import { reportSlots } from '../../cluster/slot-report.ts';
-import type { Topology } from '../../cluster/topology.ts';
+import { nodeById, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import { movingSlots } from '../../context/jobs/moving-slots.ts';
@@ -52,7 +53,7 @@ export async function* checkTopology(
   const doubtful = hasErrors(found) || searched ? slotsInDoubt(topology) : new SlotSet();
   const searchedFacts = searched ? await askSlotFacts(pool, topology, true) : undefined;
   const findings = searchedFacts === undefined ? found : withStrays(found, topology, searchedFacts);
-  yield { type: 'checked', topology, findings };
+  yield { type: 'checked', topology, findings: findings.filter((each) => !isRepetition(each, topology)) };
   const moves = await movingSlots(context, topology);
   if (moves.length > 0) yield { type: 'slots-moving', moves };
   if (doubtful.size > 0 || searched) {
@@ -64,6 +65,12 @@ export async function* checkTopology(
   const judged = options.judge?.(findings, topology) ?? findings;
   const ok = !hasErrors(judged) && (!searched || doubtful.size === 0);
   yield finishedWithoutMoves('check', ok, context.elapsedMs());
+}
+
+/** The finding about the shard of a master that loads or is busy says all that is known of that master. */
+function isRepetition({ kind, causedBy, nodes: [id = ''] }: Finding, topology: Topology): boolean {
+  const node = nodeById(topology, id);
+  return kind === 'unreachable' && causedBy !== undefined && node?.role === 'master' && isPutOff(node);
 }
 
 /** A plain `trib fix` finds the keys of slots that are in doubt. */

@@ -2,7 +2,7 @@
 
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { describeState, isUp } from '../../cluster/node-state.ts';
+import { describeState, isPutOff, isUp } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { findSides, peersOf } from '../../cluster/sides.ts';
@@ -94,7 +94,7 @@ function masterOf(topology: Topology, replica: ClusterNode): ClusterNode {
 function refuseWithoutMaster(topology: Topology, replica: ClusterNode, master: ClusterNode): void {
   const hint =
     'To promote the replica without its master, add --force; to skip the vote of the other masters too, add --takeover. Writes that the replica has not received are lost.';
-  if (master.refusal === 'loading' || master.refusal === 'busy')
+  if (isPutOff(master))
     throw new TribError(
       'unsafe',
       `${nameOfNode(master)} ${describeState(topology, master)}, so it cannot hand over its slots now.`,

@@ -1,5 +1,6 @@
 /** Promotes a replica, or those that a placement of the masters needs. */
 
+import { isPutOff } from '../../cluster/node-state.ts';
 import { copiesUnderWay } from '../../cluster/readiness.ts';
 import { nameOfId, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
@@ -69,7 +70,6 @@ async function untilHandoverPossible(
       now.nodes.filter((node) => id === undefined || node.id === id),
       elapsedMs,
     );
-  const isPutOff = topology.nodes.some(({ refusal }) => refusal === 'loading' || refusal === 'busy');
-  const mustWait = isPutOff || whyUnsettled(topology, 0).length > 0;
+  const mustWait = topology.nodes.some(isPutOff) || whyUnsettled(topology, 0).length > 0;
   return mustWait ? surveySettled(context, context.seeds, { whyUnsettled }) : topology;
 }
