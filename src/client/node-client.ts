@@ -296,10 +296,15 @@ export class NodeClient {
   }
 
   /** Like `pipeline` with repeatable commands, but never on another connection: this one has a state. */
-  sendOn(connection: Connection, commands: readonly Command[], timeoutMs: number): Promise<Reply[]> {
+  sendOn(
+    connection: Connection,
+    commands: readonly Command[],
+    timeoutMs: number,
+    waitMs?: number,
+  ): Promise<Reply[]> {
     const send = () => connection.send(commands, timeoutMs);
     const refusalIn = (replies: Reply[]) => replies.find(isWaitedFor);
-    return this.#options.waiting?.repeat(this.address, send, refusalIn) ?? send();
+    return this.#options.waiting?.repeat(this.address, send, refusalIn, waitMs) ?? send();
   }
 
   #connect(timeoutMs: number): Promise<Connection> {

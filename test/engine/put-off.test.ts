@@ -43,7 +43,7 @@ describe('Keys in transit', () => {
       targetId: other.id,
       options: { ...trib.defaultMoveOptions, engine: 'migrate' as const },
     });
-    const approve = () => {
+    const approve = async () => {
       owner.failNext('MIGRATE', `ERR Target instance replied with error: ${reply}`, times);
       return true;
     };
@@ -56,7 +56,7 @@ describe('Keys in transit', () => {
     const source = await startServer();
     onTestFinished(() => source.stop());
     await source.call('SET', 'key', 'value');
-    const approve = () => {
+    const approve = async () => {
       source.failNext('MIGRATE', `ERR Target instance replied with error: ${loading}`, 4);
       return true;
     };

@@ -310,7 +310,7 @@ export class SlotDrainer {
   #retry<Result>(work: (attempt: Attempt) => Promise<Result>, usualMs?: number): Promise<Result> {
     const { source, targetForSource, lost, targetServes } = this.#ends;
     const { clock, emit } = this.#context;
-    return retry(work, {
+    return retry<Result, TribError>(work, {
       clock,
       pauseMs: transferPauseMs,
       timeoutMs: ({ cause }) => transferTimeoutMs(this.#context, cause, usualMs),
