@@ -10,7 +10,9 @@ import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { MoveStopped } from '../steps/move-slots/stop.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
+import { KeysStay } from '../transfer/stuck-slot.ts';
 import { commandWithAccess } from './advised-access.ts';
 import { commandToContinue, slotsLeft, stepsLeft } from './continuation.ts';
 import { SOURCE_PASSWORD } from './environment.ts';
@@ -33,6 +35,12 @@ function howLines(aim: string, commands: readonly string[], session: Session): s
 /** The plan no longer fits the cluster, so it cannot be resumed. */
 function isOutdated(error: unknown): boolean {
   return error instanceof Conflict || (error instanceof Error && isOutdated(error.cause));
+}
+
+/** A move that could still ask both masters has said which slots are open. */
+function namesOpenSlots(error: unknown): boolean {
+  if (error instanceof MoveStopped || error instanceof KeysDiffer || error instanceof KeysStay) return true;
+  return error instanceof Error && namesOpenSlots(error.cause);
 }
 
 export class RunRecord {
@@ -138,9 +146,7 @@ export class RunRecord {
     if (this.topology !== undefined && isBlank(this.topology)) return error;
     const { left } = this;
     if (left.length === 0 || (this.#texts?.repeat !== undefined && error.code === 'unsafe')) return error;
-    // A move that could still ask both masters has said which slots are open.
-    const isUnknown =
-      this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0 && !/\bopen\b/.test(error.hint ?? '');
+    const isUnknown = this.#hasMoved && slotsLeft(left, this.#movedBefore) > 0 && !namesOpenSlots(error);
     const hint = [
       error.hint,
       isUnknown && !isOutdated(error)
@@ -160,8 +166,7 @@ export class RunRecord {
   #howToReplace(error: TribError, plan: Plan): string[] {
     const { isTerminal, sides } = this.#session;
     const isMove = this.left.some(({ kind }) => kind === 'move-slots');
-    if (!isTerminal || !isMove || !(error instanceof KeysDiffer) || error.hint?.includes('After a failover'))
-      return [];
+    if (!isTerminal || !isMove || !(error instanceof KeysDiffer) || !error.mayReplace) return [];
     const fix = commandWithAccess(commandToContinue(plan, undefined, ['--replace'], 'fix'), sides);
     return howLines('To keep the values of the source', [fix], this.#session);
   }

@@ -17,10 +17,13 @@ export interface DifferingKeys {
 
 export class KeysDiffer extends TribError {
   readonly found: readonly DifferingKeys[];
+  /** False if the copies on the target may be the ones to keep. */
+  readonly mayReplace: boolean;
 
-  constructor(message: string, found: readonly DifferingKeys[], hint: string) {
+  constructor(message: string, found: readonly DifferingKeys[], hint: string, mayReplace = true) {
     super('unsafe', message, { hint });
     this.found = found;
+    this.mayReplace = mayReplace;
   }
 
   /** Combines the errors of several steps. */
@@ -29,6 +32,7 @@ export class KeysDiffer extends TribError {
       errors.map(({ message }) => message).join('\n'),
       errors.flatMap(({ found }) => found),
       [...new Set(errors.map(({ hint }) => hint))].join('\n'),
+      errors.every(({ mayReplace }) => mayReplace),
     );
   }
 }
@@ -39,6 +43,7 @@ export function differOnTwoNodes(
   target: Address,
   found: readonly DifferingKeys[],
   hint: string,
+  mayReplace = true,
 ): KeysDiffer {
   const names = keysOfSlots(found);
   return new KeysDiffer(
@@ -51,6 +56,7 @@ export function differOnTwoNodes(
     ].join('\n'),
     found,
     hint,
+    mayReplace,
   );
 }
 

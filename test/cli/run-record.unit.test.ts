@@ -5,6 +5,7 @@ import type { Session } from '../../src/cli/session.ts';
 import { Conflict } from '../../src/context/jobs/conflict.ts';
 import { messageOf, TribError } from '../../src/core/errors.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan, refTo } from '../../src/plan/plan.ts';
+import { MoveStopped } from '../../src/steps/move-slots/stop.ts';
 import { KeysDiffer } from '../../src/transfer/keys-differ.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 
@@ -48,15 +49,13 @@ describe('an operation that ended early', () => {
   });
 
   it('says that slots may be open, unless the move has said which', () => {
-    const endingOf = (hint: string) => hintAfter(new TribError('connect', 'x', { hint }), false);
-    expect(endingOf('Is the proxy running?')).toContain('Slots may still be open');
-    expect(endingOf('No slot of this move is open.')).not.toContain('may still');
+    const unknown = new TribError('connect', 'x', { hint: 'Is the port open?' });
+    expect(hintAfter(unknown, false)).toContain('Slots may still be open');
+    expect(hintAfter(new MoveStopped('failed', 'x'), false)).not.toContain('may still');
   });
 
   it('does not advise --replace after a failover of the source', () => {
-    expect(hintAfter(new KeysDiffer('x', [], 'After a failover, merge them.'), true)).not.toContain(
-      '--replace',
-    );
+    expect(hintAfter(new KeysDiffer('x', [], 'Merge them.', false), true)).not.toContain('--replace');
   });
 
   it('advises no command that would be refused or find nothing to do', () => {

@@ -14,6 +14,9 @@ import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
 import { SetSlotNotReplicated, sendAll, setSlots, setStable } from '../../transfer/slot-commands.ts';
 
+/** Its hint says which slots are open. */
+export class MoveStopped extends TribError {}
+
 /** Closes the open slots of which no key has moved. Returns the error with the state of the others. */
 export async function stopMove(step: MoveSlots, error: TribError, context: StepContext): Promise<TribError> {
   const open = await closeUntouched(step, error, context).catch(ifFailed(undefined));
@@ -24,7 +27,7 @@ export async function stopMove(step: MoveSlots, error: TribError, context: StepC
       ? 'No slot of this move is open.'
       : `Slots ${formatRanges(rangesOf(open), ',')} stay open; clients reach their keys on both masters. To undo their move: ${advice`trib fix ${source} --roll-back`}`;
   const hint = error.hint === undefined ? state : `${error.hint}\n${state}`;
-  return new TribError(error.code, error.message, { hint, cause: error });
+  return new MoveStopped(error.code, error.message, { hint, cause: error });
 }
 
 /** Returns the slots that stay open; undefined if an end has failed over. */

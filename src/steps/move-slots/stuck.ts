@@ -40,6 +40,7 @@ function keysDiffer({ step, source, target }: Ends, stuck: readonly SlotKeys[]):
     target.address,
     stuck.map((keys) => ({ ...keys, nodes: [source.address, target.address] })),
     `${stayOpen(stuck)} ${step.formerIds === undefined ? chooseCopies : afterFailover}`,
+    step.formerIds === undefined,
   );
 }
 
