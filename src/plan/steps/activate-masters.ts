@@ -6,7 +6,15 @@
  * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
  */
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface ActivateMasters {
   readonly kind: 'activate-masters';
@@ -30,11 +38,7 @@ export const activateMastersKind: StepKind<ActivateMasters> = {
       ...on([node, through], 'cluster|replicate'),
       ...on([node], 'cluster|failover'),
     ]),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };

@@ -2,7 +2,16 @@
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import {
+  carriesNoKeys,
+  isBlank,
+  type NodeRef,
+  nameOfRef,
+  none,
+  on,
+  type StepKind,
+  slotsAreSettled,
+} from './step-kind.ts';
 
 export interface Adopt {
   readonly kind: 'adopt';
@@ -38,11 +47,9 @@ export const adoptKind: StepKind<Adopt> = {
       'cluster|delslots',
       'cluster|bumpepoch',
     ),
-  routes: none,
   changes: ({ node }) => [node.id],
   discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots, isCopy: true }],
   predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };

@@ -3,7 +3,16 @@ import * as v from 'valibot';
 import { slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { belongToOthers } from './move-slots.ts';
-import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  carriesNoKeys,
+  idsOf,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface AssignSlots {
   readonly kind: 'assign-slots';
@@ -26,13 +35,11 @@ export const assignSlotsKind: StepKind<AssignSlots> = {
     return belongToOthers(taken, owners);
   },
   rights: (step) => on(holdersOf(step), 'cluster|addslots'),
-  routes: none,
   changes: (step) => idsOf(holdersOf(step)),
   discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
   predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };
 
 function holdersOf({ node, through }: AssignSlots): NodeRef[] {

@@ -2,7 +2,16 @@
 import { failedMigrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { idsOf, type NodeRef, nameOfRef, none, notShown, on, refTo, type StepKind } from './step-kind.ts';
+import {
+  idsOf,
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  notShown,
+  on,
+  refTo,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface CancelMigration {
   readonly kind: 'cancel-migration';
@@ -30,11 +39,7 @@ export const cancelMigrationKind: StepKind<CancelMigration> = {
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|migration'),
-  routes: none,
   changes: ({ nodes }) => idsOf(nodes),
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };

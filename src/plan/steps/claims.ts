@@ -6,7 +6,17 @@ import * as v from 'valibot';
 import { nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { notMaster, ownedByOthers } from './open-slots.ts';
-import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import {
+  carriesNoKeys,
+  idsOf,
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  on,
+  type StepKind,
+  slotsAreSettled,
+} from './step-kind.ts';
 
 /** The node claims unassigned slots with an epoch that wins. */
 export interface TakeSlots {
@@ -49,13 +59,11 @@ export const takeSlotsKind: StepKind<TakeSlots> = {
     ...on(endsOf(step), 'cluster|setslot'),
     ...on([step.node], 'cluster|addslots', 'cluster|delslots', 'cluster|bumpepoch'),
   ],
-  routes: none,
   changes: (step) => idsOf(endsOf(step)),
   discards: ({ node, slots }) => [{ by: 'assignment', id: node.id, slots }],
   predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };
 
 export const dropClaimKind: StepKind<DropClaim> = {
@@ -65,13 +73,9 @@ export const dropClaimKind: StepKind<DropClaim> = {
   needs: ({ node, owner }) => [node, owner],
   whyNot: () => [],
   rights: ({ node, owner }) => [...on([node, owner], 'cluster|setslot'), ...on([node], 'cluster|delslots')],
-  routes: none,
   changes: ({ node, owner }) => [node.id, owner.id],
-  discards: none,
-  predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 export const announceSlotsKind: StepKind<AnnounceSlots> = {
@@ -81,13 +85,9 @@ export const announceSlotsKind: StepKind<AnnounceSlots> = {
   needs: ({ owner }) => [owner],
   whyNot: () => [],
   rights: none,
-  routes: none,
   changes: ({ owner }) => [owner.id],
-  discards: none,
-  predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 function endsOf({ node, target }: TakeSlots): NodeRef[] {

@@ -1,7 +1,15 @@
 /** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
 import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface CopyFunctions {
   readonly kind: 'copy-functions';
@@ -16,13 +24,9 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
   needs: ({ source, target }) => [source, target],
   whyNot: () => [],
   rights: none,
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
 };
 
@@ -50,13 +54,9 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
   needs: ({ target }) => [target],
   whyNot: () => [],
   rights: ({ target }) => on([target], 'function|load'),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
   isAuxiliary: true,
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),
 };

@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { nameOfNode, nodeById } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Forget {
   readonly kind: 'forget';
@@ -32,11 +32,9 @@ export const forgetKind: StepKind<Forget> = {
       : [];
   },
   rights: ({ nodes }) => on(nodes, 'cluster|forget'),
-  routes: none,
   changes: ({ id }) => [id],
   discards: none,
   predict: ({ id }, roles) => roles.remove(id),
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };

@@ -3,7 +3,7 @@
 import { isSettled } from '../../cluster/merge.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 
 /** Connects the node with the members, which already know each other. */
 export interface Join {
@@ -31,13 +31,11 @@ export const joinKind: StepKind<Join> = {
     return keys > 0 ? [`${nameOfNode(found)} contains ${counted(keys, 'key')} now.`] : [];
   },
   rights: ({ node }) => on([node], 'cluster|meet'),
-  routes: none,
   changes: ({ node }) => [node.id],
   discards: () => [{ by: 'meeting', reconnects: false }],
   predict: ({ node }, roles) => roles.add(node),
   isDone: ({ node }, { topology }) => topology.nodes.length > 1 && nodeById(topology, node.id) !== undefined,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };
 
 function idsKnownTo(topology: Topology, members: readonly NodeRef[]): Set<string> {

@@ -1,5 +1,5 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 import { onlyWaits } from './waits.ts';
 
 /** Connects every node with every other. */
@@ -19,13 +19,11 @@ export const meetKind: StepKind<Meet> = {
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
-  routes: none,
   changes: none,
   discards: () => [{ by: 'meeting', reconnects: false }],
   predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };
 
 export const waitJoinedKind: StepKind<WaitJoined> = {

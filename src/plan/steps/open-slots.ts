@@ -2,7 +2,14 @@
 import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import {
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  on,
+  type StepKind,
+  slotsAreSettled,
+} from './step-kind.ts';
 
 /** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
 export interface OpenSlots {
@@ -39,13 +46,9 @@ export const openSlotsKind: StepKind<OpenSlots> = {
   // A source that has given up its last slot may have become a replica.
   whyNot: ({ target }, topology) => notMaster(nodeById(topology, target.id)),
   rights: ({ source, target }) => on([source, target], 'cluster|setslot'),
-  routes: none,
   changes: ({ source, target }) => [source.id, target.id],
-  discards: none,
-  predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 export const closeSlotsKind: StepKind<CloseSlots> = {
@@ -60,13 +63,9 @@ export const closeSlotsKind: StepKind<CloseSlots> = {
   needs: ({ node }) => [node],
   whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|setslot'),
-  routes: none,
   changes: ({ node }) => [node.id],
-  discards: none,
-  predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
@@ -76,13 +75,9 @@ export const closeOnReplicaKind: StepKind<CloseOnReplica> = {
   needs: ({ master }) => [master],
   whyNot: () => [],
   rights: ({ master }) => on([master], 'cluster|setslot'),
-  routes: none,
   changes: ({ master }) => [master.id],
-  discards: none,
-  predict: none,
   isDone: slotsAreSettled,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 /** A reason if the node has become a replica. Unreachable nodes are reported elsewhere. */

@@ -1,6 +1,6 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface Reconnect {
   readonly kind: 'reconnect';
@@ -17,11 +17,9 @@ export const reconnectKind: StepKind<Reconnect> = {
   needs: ({ nodes }) => nodes,
   whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
-  routes: none,
   changes: none,
   discards: () => [{ by: 'meeting', reconnects: true }],
   predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };

@@ -1,5 +1,5 @@
 /** Plans the step that turns a replica into a master without slots. */
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, type NodeRef, nameOfRef, notShown, on, type StepKind } from './step-kind.ts';
 
 /** The replica discards its data, which its master keeps. */
 export interface Release {
@@ -15,11 +15,9 @@ export const releaseKind: StepKind<Release> = {
   needs: ({ node }) => [node],
   whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|reset', 'cluster|meet'),
-  routes: none,
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
   predict: ({ node }, roles) => roles.setMaster(node.id, undefined),
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };

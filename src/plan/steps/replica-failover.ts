@@ -2,7 +2,15 @@
  * Plans the step that keeps nodes from being elected while they lack their master's data. It sets the directive
  * cluster-replica-no-failover.
  */
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface ReplicaFailover {
   readonly kind: 'replica-failover';
@@ -23,11 +31,7 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   needs: () => [],
   whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'config|set'),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };

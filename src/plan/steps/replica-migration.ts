@@ -3,7 +3,7 @@
  * shard. It sets the directive cluster-allow-replica-migration.
  */
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 export interface ReplicaMigration {
   readonly kind: 'replica-migration';
@@ -27,13 +27,11 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
   needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),
   whyNot: () => [],
   rights: ({ node }) => on([node], 'config|set'),
-  routes: none,
   changes: none,
   discards: none,
   predict: ({ node }, roles) => roles.pin(node.id),
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
   follow: (step, masterNow) =>
     step.emptiedId === undefined ? { ...step, node: masterNow(step.node) } : step,
 };

@@ -1,5 +1,14 @@
 /** Plans the step that resets a node which has left the cluster. */
-import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  carriesNoKeys,
+  isBlank,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface Reset {
   readonly kind: 'reset';
@@ -13,11 +22,9 @@ export const resetKind: StepKind<Reset> = {
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
   whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|reset'),
-  routes: none,
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
   predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...carriesNoKeys,
 };

@@ -13,7 +13,7 @@ import {
 import type { AuxData } from '../../protocol/modules/aux-data.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
-import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
 
 /** A verified RDB file. */
 export interface VerifiedFile {
@@ -88,13 +88,9 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
   needs: ({ masters }) => masters,
   whyNot: () => [],
   rights: ({ masters }) => on(masters, 'function|load'),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };
 
 function filesSchema({ text, count, slots }: Fields): v.GenericSchema<unknown, VerifiedFile[]> {

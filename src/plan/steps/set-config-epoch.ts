@@ -1,5 +1,13 @@
 /** Plans the step that gives a new node a unique config epoch. */
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import {
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  on,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface SetConfigEpoch {
   readonly kind: 'set-config-epoch';
@@ -13,11 +21,7 @@ export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
   needs: ({ node }) => [node],
   whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|set-config-epoch'),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };

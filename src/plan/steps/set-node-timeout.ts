@@ -1,5 +1,13 @@
 /** Plans the step that sets the node timeout of one node. */
-import { isBlank, type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
+import {
+  isBlank,
+  keepsKeysAndRoles,
+  type NodeRef,
+  nameOfRef,
+  none,
+  notShown,
+  type StepKind,
+} from './step-kind.ts';
 
 export interface SetNodeTimeout {
   readonly kind: 'set-node-timeout';
@@ -15,11 +23,7 @@ export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   whyNot: () => [],
   // A node that refuses is reported, and does not prevent the change on the others.
   rights: none,
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
 };

@@ -1,6 +1,6 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
-import { type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
@@ -25,13 +25,9 @@ export function agreementOf(topology: Topology, { roles }: Pick<WaitAgreement, '
 export const onlyWaits = {
   whyNot: none,
   rights: none,
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
-  runs: 'together',
-  pacing: 'none',
+  ...keepsKeysAndRoles,
   isAuxiliary: true,
 } as const;
 
