@@ -7,7 +7,13 @@
  */
 import { TribError, type TribErrorOptions } from '../core/errors.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { isRefusedForNow, type ServerState, stateIn } from '../protocol/text/server-replies.ts';
+import {
+  isAccessDenied,
+  isRefusedForNow,
+  isUnknownCommand,
+  type ServerState,
+  stateIn,
+} from '../protocol/text/server-replies.ts';
 
 type Arg = string | Buffer | number;
 export type Command = readonly Arg[];
@@ -155,4 +161,17 @@ export function ifFailed<const T>(value: T): (error: unknown) => T {
     if (error instanceof TribError || error instanceof ReplyError) return value;
     throw error;
   };
+}
+
+/** Like `ifFailed`, but a refused login or permission is thrown too: it does not pass, and the operator must know. */
+export function ifSilent<const T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof TribError && error.code !== 'auth') return value;
+    throw error;
+  };
+}
+
+/** The server denies the command, or does not have it. */
+export function isBarred(reply: Reply): boolean {
+  return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }

@@ -195,9 +195,21 @@ export class NodeClient {
     });
   }
 
-  /** Queries one section of INFO. Throws like `callOrFail`. */
-  async info(section: string): Promise<InfoFields> {
-    return parseInfo(String(await this.callOrFail(['INFO', section], { repeatable: true })));
+  /** Like `callOrFail`, but returns an error reply whose text is expected. */
+  async callUnless(
+    command: Command,
+    isExpected: (text: string) => boolean,
+    options: RequestOptions = { repeatable: true },
+  ): Promise<Reply> {
+    const [reply = null] = await this.pipeline([command], options);
+    if (reply instanceof ReplyError && !isExpected(reply.message))
+      throw refusal(this.address, command, reply);
+    return reply;
+  }
+
+  /** Queries one section of INFO, or the default ones. Throws like `callOrFail`. */
+  async info(section?: string, options: RequestOptions = { repeatable: true }): Promise<InfoFields> {
+    return parseInfo(String(await this.callOrFail(section ? ['INFO', section] : ['INFO'], options)));
   }
 
   /** Sends all commands in one write; error replies are values. Throws a TribError if there is no reply. */

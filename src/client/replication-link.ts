@@ -101,10 +101,7 @@ async function followStream(client: NodeClient, request: StreamRequest): Promise
 /** Older servers reject some options, which does no harm. */
 async function takeOver(client: NodeClient, options: readonly Command[]): Promise<Socket> {
   const connection = await client.connect(handshakeMs);
-  await client.sendOn(
-    connection,
-    [['CLIENT', 'SETNAME', 'trib-sync'], capabilities, ...options],
-    handshakeMs,
-  );
+  const commands = [['CLIENT', 'SETNAME', 'trib-sync'], capabilities, ...options];
+  await client.sendOn(connection, commands, handshakeMs, handshakeMs);
   return connection.detach();
 }

@@ -11,7 +11,7 @@ import { note, warning } from '../context/events.ts';
 import { advice } from '../core/advice.ts';
 import { Interrupted } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../protocol/text/info.ts';
+import { type InfoFields, infoNumber } from '../protocol/text/info.ts';
 import { type Facts, isWritten, serversOf } from './preflight/facts.ts';
 
 /** A master begins a snapshot after repl-diskless-sync-delay, 5 s by default. */
@@ -116,8 +116,5 @@ function isLinked(info: InfoFields | undefined): boolean {
 
 /** Empty if the node does not answer. */
 function askInfo(node: ClusterNode, pool: ClientPool): Promise<InfoFields> {
-  return pool
-    .at(node)
-    .call(['INFO', 'replication'])
-    .then((reply) => parseInfo(String(reply)), ifFailed(new Map()));
+  return pool.at(node).info('replication', {}).catch(ifFailed(new Map()));
 }

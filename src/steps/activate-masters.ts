@@ -2,7 +2,7 @@
  * Makes the masters of a new cluster serve at once: each replicates the node that owns its slots until it reports
  * cluster_state:ok, and is then promoted. See plan/steps/activate-masters.ts for the reason.
  */
-import { ReplyError, refusal } from '../client/command.ts';
+import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type StepContext, waitFor } from '../context/context.ts';
 import { TribError } from '../core/errors.ts';
@@ -53,12 +53,9 @@ async function untilReady(
   holders: readonly NodeRef[],
   context: StepContext,
 ): Promise<void> {
-  const command = ['CLUSTER', 'REPLICATE', through.id];
   await untilSo(node, context, async (view, isNudged) => {
     if (lineIn(view, node.id)?.masterId !== through.id) {
-      const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
-      if (reply instanceof ReplyError && !isUnknownNode(reply.message))
-        throw refusal(node.address, command, reply);
+      await context.pool.at(node).callUnless(['CLUSTER', 'REPLICATE', through.id], isUnknownNode);
       return 'it does not know the owner of its slots yet';
     }
     // Without cluster-require-full-coverage, the state is "ok" before the node knows any slot or epoch.

@@ -3,7 +3,7 @@
  * redis-cli.c clusterManagerCommandAddNode.
  */
 
-import { type Reply, ReplyError, refusal } from '../client/command.ts';
+import type { Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -11,6 +11,7 @@ import { advice } from '../core/advice.ts';
 import { TribError } from '../core/errors.ts';
 import type { CopyFunctions, CopyLibraries } from '../plan/steps/copy-functions.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
+import { fieldsOf } from '../protocol/text/fields.ts';
 import { isUnknownCommand } from '../protocol/text/server-replies.ts';
 import { serverOfPlan } from '../survey/addresses.ts';
 import { poolOfSource } from './import-keys/source.ts';
@@ -62,12 +63,7 @@ export async function copyLibraries(step: CopyLibraries, context: StepContext): 
 
 /** The code of each library by name; empty if the server does not support functions. Throws a TribError. */
 export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<string, string>> {
-  const [reply = null] = await client.pipeline([list], { repeatable: true });
-  if (reply instanceof ReplyError) {
-    if (isUnknownCommand(reply.message)) return new Map();
-    throw refusal(client.address, list, reply);
-  }
-  return librariesIn(reply);
+  return librariesIn(await client.callUnless(list, isUnknownCommand));
 }
 
 /** Like `librariesOf`, but undefined if the user may not list them. */
@@ -80,19 +76,8 @@ export function visibleLibrariesOf(client: NodeClient): Promise<ReadonlyMap<stri
 
 /** Parses the reply to FUNCTION LIST WITHCODE. */
 export function librariesIn(reply: Reply | undefined): ReadonlyMap<string, string> {
-  const libraries = Array.isArray(reply) ? reply.map(fieldsOf) : [];
+  const libraries = Array.isArray(reply) ? reply.map((library) => fieldsOf(library, 'latin1')) : [];
   return new Map(
     libraries.map((fields) => [fields.get('library_name') ?? '', fields.get('library_code') ?? '']),
   );
-}
-
-/** Field names and values alternate. */
-function fieldsOf(library: Reply): Map<string, string> {
-  const words = Array.isArray(library) ? library : [];
-  const fields = new Map<string, string>();
-  for (let at = 0; at + 1 < words.length; at += 2) {
-    const value = words[at + 1];
-    if (Buffer.isBuffer(value)) fields.set(String(words[at]), value.toString('latin1'));
-  }
-  return fields;
 }

@@ -3,7 +3,7 @@
  * s. Includes replicas, which gossip too.
  */
 
-import { ReplyError, refusal } from '../client/command.ts';
+import { ifSilent } from '../client/command.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
 import { type StepContext, stillWaiting, waitFor } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -14,6 +14,7 @@ import type { Forget } from '../plan/steps/forget.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
+import { clusterNodes } from '../survey/cluster-nodes.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
@@ -64,14 +65,8 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 }
 
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
-  try {
-    const command = ['CLUSTER', 'NODES'];
-    const reply = await pool.at(node).callOrFail(command, { repeatable: true, timeoutMs: replyTimeoutMs });
-    return { node, lines: parseNodes(String(reply)) };
-  } catch (error) {
-    if (!(error instanceof TribError) || error.code === 'auth') throw error;
-    return { node, lines: undefined };
-  }
+  const asking = pool.at(node).callOrFail(clusterNodes, { repeatable: true, timeoutMs: replyTimeoutMs });
+  return { node, lines: await asking.then((reply) => parseNodes(String(reply)), ifSilent(undefined)) };
 }
 
 function reportUnreachable(
@@ -123,10 +118,8 @@ function outdatedNodeIn({ id, superseded }: Forget, knowing: readonly Answer[]):
 }
 
 async function sendForget({ id }: Forget, node: NodeRef, { pool }: StepContext): Promise<void> {
-  const command = ['CLUSTER', 'FORGET', id];
-  const [reply] = await pool.at(node).pipeline([command], { repeatable: true });
-  if (!(reply instanceof ReplyError)) return;
   // The node may already be forgotten, and a replica that is about to follow another master does not know that yet.
-  if (isUnknownNode(reply.message) || isOwnMaster(reply.message)) return;
-  throw refusal(node.address, command, reply);
+  await pool
+    .at(node)
+    .callUnless(['CLUSTER', 'FORGET', id], (text) => isUnknownNode(text) || isOwnMaster(text));
 }

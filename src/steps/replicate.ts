@@ -19,10 +19,8 @@ export async function replicate(
   const command = ['CLUSTER', 'REPLICATE', master.id];
   const giveUp = (reply: ReplyError) => refusal(node.address, command, reply);
   await waitFor(context, giveUp, async () => {
-    const [reply] = await context.pool.at(node).pipeline([command], { repeatable: true });
-    if (!(reply instanceof ReplyError)) return undefined;
-    if (isUnknownNode(reply.message)) return reply;
-    throw refusal(node.address, command, reply);
+    const reply = await context.pool.at(node).callUnless(command, isUnknownNode);
+    return reply instanceof ReplyError ? reply : undefined;
   });
   return 'done';
 }

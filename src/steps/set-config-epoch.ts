@@ -1,5 +1,5 @@
 /** Gives a new node a unique config epoch, so that the claims of two masters never have the same rank. */
-import { ReplyError, refusal } from '../client/command.ts';
+import { ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import type { SetConfigEpoch } from '../plan/plan.ts';
 import { hasEpoch } from '../protocol/text/server-replies.ts';
@@ -9,9 +9,7 @@ export async function setConfigEpoch(
   context: StepContext,
 ): Promise<'done' | 'already'> {
   const command = ['CLUSTER', 'SET-CONFIG-EPOCH', step.epoch];
-  const [reply] = await context.pool.at(step.node).pipeline([command]);
-  if (!(reply instanceof ReplyError)) return 'done';
   // A node with an epoch or known nodes resolves collisions itself.
-  if (hasEpoch(reply.message)) return 'already';
-  throw refusal(step.node.address, command, reply);
+  const reply = await context.pool.at(step.node).callUnless(command, hasEpoch, { repeatable: false });
+  return reply instanceof ReplyError ? 'already' : 'done';
 }

@@ -2,7 +2,7 @@
  * Sets the node timeout of one node, both at runtime and in its configuration file, if it has one. A failed node is
  * reported and does not prevent the change on others. Source: redis-cli.c clusterManagerCommandSetTimeout.
  */
-import { ReplyError, refusal } from '../client/command.ts';
+import { ReplyError } from '../client/command.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
 import { TribError } from '../core/errors.ts';
@@ -19,7 +19,6 @@ export async function setNodeTimeout(
   { pool, emit }: StepContext,
 ): Promise<'done'> {
   const set = ['CONFIG', 'SET', 'cluster-node-timeout', timeoutMs];
-  const rewrite = ['CONFIG', 'REWRITE'];
   try {
     const client = pool.at(node);
     const harm = whyNoRewrite(await client.info('server'));
@@ -29,10 +28,7 @@ export async function setNodeTimeout(
       emit(warning(`${formatAddress(node.address)} loses the new timeout at the next restart: ${harm}.`));
       return 'done';
     }
-    const [kept] = await client.pipeline([rewrite], { repeatable: true });
-    if (kept instanceof ReplyError && !hasNoConfigFile(kept.message)) {
-      throw refusal(node.address, rewrite, kept);
-    }
+    const kept = await client.callUnless(['CONFIG', 'REWRITE'], hasNoConfigFile);
     emit({
       type: 'replied',
       node: node.address,

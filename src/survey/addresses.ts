@@ -124,7 +124,7 @@ export async function findServer(
 ): Promise<FoundServer> {
   const address = { host, port };
   const client = pool.whoeverIsAt(address);
-  const info = parseInfo(String(await client.callOrFail(['INFO'], options)));
+  const info = await client.info(undefined, options);
   const id = info.get('run_id') ?? '';
   client.noteRunId(id);
   return { id, address, info };

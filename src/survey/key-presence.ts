@@ -1,9 +1,8 @@
 /** Asks a server which of some keys exist. Uses PTTL, which does not count as a use of a key and tells when it expires. */
-import { type Command, ifFailed, type Reply, ReplyError } from '../client/command.ts';
+import { type Command, ifFailed, isBarred, type Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
 import { groupBy } from '../core/collections.ts';
-import { isAccessDenied, isUnknownCommand } from '../protocol/text/server-replies.ts';
 
 /** A key that is missing so shortly before its time may have expired, since the clocks of servers differ. */
 const expiryMarginMs = 5000;
@@ -47,16 +46,12 @@ export function presenceIn(
     const ttl = replies[(index + 1) * each - 1];
     if (typeof ttl !== 'number') {
       unknown.push(seen);
-      isDenied ||= replies.slice(index * each, (index + 1) * each).some(isDenial);
+      isDenied ||= replies.slice(index * each, (index + 1) * each).some(isBarred);
     } else if (ttl !== -2)
       present.push({ ...seen, expiresMs: ttl < 0 ? Number.POSITIVE_INFINITY : sentMs + ttl });
     else if (!expiresBy(seen, nowMs)) missing.push(seen);
   }
   return { present, missing, unknown, isDenied };
-}
-
-function isDenial(reply: Reply): boolean {
-  return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }
 
 function expiresBy({ expiresMs }: SeenKey, nowMs: number): boolean {

@@ -2,7 +2,7 @@
  * Routes keys to the masters of their slots. A MOVED or ASK names the address that a node announces. The router finds
  * the member of that address, so that the connection to it is verified like any other.
  */
-import { ReplyError } from '../client/command.ts';
+import { ifSilent, ReplyError } from '../client/command.ts';
 import { type Peer, peerOfLine } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { isFailing, isSettled } from '../cluster/merge.ts';
@@ -53,6 +53,11 @@ export class KeyRouter {
 
   constructor(refresh: () => Promise<unknown>) {
     this.refresh = refresh;
+  }
+
+  /** While no node answers, the former routes stay: the next attempt fails too, and its error is reported. */
+  async tryRefresh(): Promise<void> {
+    await this.refresh().catch(ifSilent(undefined));
   }
 
   update(routes: Routes): void {

@@ -10,7 +10,6 @@ import { refTo } from '../plan/plan.ts';
 import { type Categories, parseUser } from '../protocol/text/acl-rules.ts';
 import { byAddress } from '../protocol/text/addresses.ts';
 import { canonicalName } from '../protocol/text/directives.ts';
-import { parseInfo } from '../protocol/text/info.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
 
 export interface SetupParts {
@@ -36,7 +35,7 @@ export function passwordRule(password: string | Buffer = ''): string {
 /** Throws a TribError if the node refuses a query or does not answer. */
 export async function askSetup(pool: ClientPool, node: Setup['node'], parts: SetupParts): Promise<Setup> {
   const client = pool.at(node);
-  const info = parseInfo(String(await client.callOrFail(['INFO'], { repeatable: true })));
+  const info = await client.info();
   const words = (
     await askLists(
       client,

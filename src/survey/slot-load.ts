@@ -1,6 +1,6 @@
 /** Reads the load counters of slots, and measures the load of every slot over a short time. */
 
-import { type Command, ReplyError, refusal } from '../client/command.ts';
+import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../cluster/topology.ts';
@@ -42,11 +42,8 @@ export async function readCounters(
   const counters = new Map<number, SlotCounters>();
   for (const [first, last] of piecesOf(ranges)) {
     const question: Command = ['CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', first, last];
-    const [reply = null] = await client.pipeline([question], { repeatable: true });
-    if (reply instanceof ReplyError) {
-      if (isUnknownCommand(reply.message)) return { why: 'unsupported' };
-      throw refusal(client.address, question, reply);
-    }
+    const reply = await client.callUnless(question, isUnknownCommand);
+    if (reply instanceof ReplyError) return { why: 'unsupported' };
     const stats: readonly SlotStats[] = parseSlotStats(reply);
     for (const { slot, load, countsMemory } of stats) {
       if (Number.isNaN(needed === 'cpu' ? load.cpuUsec : load.networkBytes))

@@ -3,7 +3,6 @@
 import { ifFailed, isTemporary } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { growing, poll } from '../core/poll.ts';
-import { parseInfo } from '../protocol/text/info.ts';
 import type { Group, Server, WatchedMaster } from '../sentinel/group.ts';
 import { askPause } from './pauses.ts';
 import { askServer } from './sentinels.ts';
@@ -18,7 +17,7 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
     if (master.view?.role !== 'master' || master.view.loading) return watched;
     const client = pool.at(master);
     try {
-      const info = parseInfo(String(await client.callOrFail(['INFO'])));
+      const info = await client.info(undefined, {});
       const view = { ...master.view, info, pause: await askPause(client, info, pool.clock) };
       const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
       return { ...watched, master: { ...master, view }, replicas };

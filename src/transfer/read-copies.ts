@@ -2,16 +2,11 @@
  * Reads keys from one server for a comparison: the payload of DUMP, and the expiry on that server's clock. DEBUG
  * DIGEST-VALUE is disabled by default since 7.0, and commands like HGETALL do not return all parts of a value.
  */
-import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, isBarred, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { Clock } from '../core/clock.ts';
 import { objectOfPayload } from '../protocol/rdb/raw-object.ts';
-import {
-  isAccessDenied,
-  isRedirection,
-  isUnknownCommand,
-  versionOf,
-} from '../protocol/text/server-replies.ts';
+import { isRedirection, versionOf } from '../protocol/text/server-replies.ts';
 import type { Copy } from './copy-difference.ts';
 import { mayBePlain, readPlain, type Unread } from './plain-values.ts';
 import { clockOf, type ServerClock } from './server-clock.ts';
@@ -72,10 +67,6 @@ export async function readCopies(
     else if (isRedirection(result.error.message)) copies[index] = result;
   }
   return { copies, serverClock };
-}
-
-function isBarred(reply: Reply): boolean {
-  return reply instanceof ReplyError && (isAccessDenied(reply.message) || isUnknownCommand(reply.message));
 }
 
 /** `asking`: ASKING precedes each command. Throws a TribError. */

@@ -7,7 +7,7 @@ import { type Peer, peerOfLine } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { within } from '../../core/clock.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 
 /** A replica that hangs delays one query by this time; it is not asked again before it has replied. */
@@ -59,10 +59,7 @@ export class ReplicaOffsets {
 
   async #update(replica: Replica): Promise<void> {
     replica.isAsked = true;
-    replica.info = await this.#pool
-      .at(replica)
-      .call(['INFO', 'replication'])
-      .then((reply) => parseInfo(String(reply)), ifFailed(undefined));
+    replica.info = await this.#pool.at(replica).info('replication', {}).catch(ifFailed(undefined));
     replica.isAsked = false;
   }
 }

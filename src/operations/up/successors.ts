@@ -3,7 +3,7 @@
  * keep its role, and its replicas would copy its empty data set.
  */
 
-import { ReplyError, refusal } from '../../client/command.ts';
+import { ReplyError } from '../../client/command.ts';
 import { isUp } from '../../cluster/node-state.ts';
 import {
   allAgreeAboutSlots,
@@ -29,6 +29,7 @@ import { askLocalServer } from '../../survey/sentinels.ts';
 import { survey } from '../../survey/survey.ts';
 
 const pauseMs = 100;
+const takeover = ['CLUSTER', 'FAILOVER', 'TAKEOVER'];
 
 /** Returns when no running server replicates one that has ended. Throws a TribError. */
 export function replaceEndedMasters(
@@ -101,10 +102,9 @@ async function promoteOne(
       .sort((a, b) => offsetOf(b) - offsetOf(a));
     if (best === undefined) continue;
     // It refuses if it has just been elected.
-    const [reply] = await pool.at(best).pipeline([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
+    const reply = await pool.at(best).callUnless(takeover, isMasterAlready, { repeatable: false });
     const message = `${nameOfNode(best)} has the keys of ${nameOfNode(master)}, and takes its place as master.`;
     if (!(reply instanceof ReplyError)) emit(note(message));
-    else if (!isMasterAlready(reply.message)) throw refusal(best.address, ['CLUSTER', 'FAILOVER'], reply);
     return;
   }
 }

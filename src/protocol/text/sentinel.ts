@@ -10,7 +10,7 @@ export type InstanceFields = ReadonlyMap<string, string>;
 
 /** Returns an empty list for an error reply. */
 export function parseInstances(reply: unknown): InstanceFields[] {
-  return Array.isArray(reply) ? reply.map(fieldsOf) : [];
+  return Array.isArray(reply) ? reply.map((words) => fieldsOf(words)) : [];
 }
 
 export function instanceAddress(fields: InstanceFields): Address {

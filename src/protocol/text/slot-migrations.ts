@@ -85,7 +85,7 @@ export function keysToTrim(clusterInfo: InfoFields): number | undefined {
 /** Throws a TypeError if the reply has an unknown format. */
 export function parseMigrations(brand: ServerVersion['brand'], reply: unknown): SlotMigration[] {
   if (!Array.isArray(reply) || !reply.every(Array.isArray)) throw new TypeError('not a list of migrations');
-  const entries = reply.map(fieldsOf);
+  const entries = reply.map((words) => fieldsOf(words));
   // Replicas list the imports of their master without source and target.
   return brand === 'valkey'
     ? entries.filter((entry) => entry.has('source_node')).map(fromValkey)

@@ -35,7 +35,6 @@ import {
 import { Sender } from '../../transfer/migrate/sender.ts';
 import type { SizeGuard, StayingKey } from '../../transfer/migrate/size-guard.ts';
 import { commandsOfReading } from '../../transfer/read-copies.ts';
-import { tryRefresh } from '../../transfer/write/try-refresh.ts';
 import type { Batch } from './key-queue.ts';
 import { newerSource } from './payload-check.ts';
 import { wrongRoute } from './route.ts';
@@ -189,7 +188,7 @@ export class Migrator {
 
   async #next({ groups, later, last }: Unsent): Promise<Batch | undefined> {
     if (groups.length === 0 && later.length > 0) {
-      await tryRefresh(this.#router);
+      await this.#router.tryRefresh();
       groups.push(...this.#byOwner({ ...last, keys: later.splice(0) }));
     }
     return groups.pop();

@@ -5,7 +5,7 @@ import { ClientPool } from '../../client/pool.ts';
 import type { StepContext } from '../../context/context.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type DatabaseKeys, type InfoFields, infoDatabases, parseInfo } from '../../protocol/text/info.ts';
+import { type DatabaseKeys, type InfoFields, infoDatabases } from '../../protocol/text/info.ts';
 import { isSentinelInfo } from '../../protocol/text/server-replies.ts';
 import { findMasterNamed } from '../../sentinel/find.ts';
 import { findServer } from '../../survey/addresses.ts';
@@ -68,10 +68,8 @@ export async function refuseReplica(pool: ClientPool, source: Peer): Promise<voi
   );
 }
 
-export async function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
-  return parseInfo(
-    String(await pool.at(source).callOrFail(['INFO'], { repeatable: true }).catch(withPasswordHint)),
-  );
+export function askSourceInfo(pool: ClientPool, source: Peer): Promise<InfoFields> {
+  return pool.at(source).info().catch(withPasswordHint);
 }
 
 /** The hints of a connection name the flags of the cluster. */

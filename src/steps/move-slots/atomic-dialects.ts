@@ -3,7 +3,7 @@
  * MIGRATESLOTS), Redis 8.4 on the target (CLUSTER MIGRATION IMPORT). Source: valkey cluster_migrateslots.c,
  * https://redis.io/commands/cluster-migration.
  */
-import { type Command, ReplyError, refusal } from '../../client/command.ts';
+import type { Command } from '../../client/command.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import { hasNothingToCancel, type ServerVersion } from '../../protocol/text/server-replies.ts';
@@ -36,12 +36,7 @@ const valkey: Dialect = {
     target.id,
   ],
   // Valkey cannot cancel a single migration: this cancels all that the source exports.
-  async cancel({ source }) {
-    const command = ['CLUSTER', 'CANCELSLOTMIGRATIONS'];
-    const [reply] = await source.pipeline([command], { repeatable: true });
-    if (reply instanceof ReplyError && !hasNothingToCancel(reply.message))
-      throw refusal(source.address, command, reply);
-  },
+  cancel: ({ source }) => source.callUnless(['CLUSTER', 'CANCELSLOTMIGRATIONS'], hasNothingToCancel),
 };
 
 const redis: Dialect = {

@@ -9,7 +9,7 @@ import { readStream } from '../../client/replication-link.ts';
 import { within } from '../../core/clock.ts';
 import { type Attempt, growing, poll } from '../../core/poll.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { type InfoFields, infoNumber } from '../../protocol/text/info.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { continues, hasBacklog, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { FeedState } from './checkpoint.ts';
@@ -124,10 +124,10 @@ export class Feed {
   async #choose(shard: Shard): Promise<Peer | undefined> {
     for (const replica of this.#replicasOf(shard)) {
       const { pool } = this.#source;
-      const asking = pool.at(replica).call(['INFO', 'replication'], { timeoutMs: replicaTimeoutMs });
+      const asking = pool.at(replica).info('replication', { timeoutMs: replicaTimeoutMs });
       // Connecting to a host that is down takes much longer.
-      const reply = await within(pool.clock, replicaConnectMs, asking.catch(ifFailed('')));
-      const info = parseInfo(String(reply));
+      const info =
+        (await within(pool.clock, replicaConnectMs, asking.catch(ifFailed(undefined)))) ?? new Map();
       const { id, offset } = positionIn(info);
       const isInSync = info.get('master_link_status') === 'up' && id === shard.position.id;
       if (isInSync && offset >= this.position.offset && this.isInBacklog(info)) return replica;

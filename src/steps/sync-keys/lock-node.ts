@@ -1,6 +1,6 @@
 /** Reads, sets and removes the lock of a cutover on one node, also in its configuration file. */
 
-import { ConnectionLost, ReplyError, refusal } from '../../client/command.ts';
+import { ConnectionLost } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import type { Clock } from '../../core/clock.ts';
@@ -106,8 +106,7 @@ export class Release {
       try {
         const harm = whyNoRewrite(await client.info('server'));
         if (harm !== undefined) throw new TribError('unsafe', `${harm}.`);
-        const [reply] = await client.pipeline([rewrite]);
-        if (reply instanceof ReplyError) throw refusal(client.address, rewrite, reply);
+        await client.callOrFail(rewrite);
         return [];
       } catch (error) {
         if (!(error instanceof TribError)) throw error;

@@ -15,7 +15,6 @@ import { type RdbKey, RdbScanner } from '../../protocol/rdb/scanner.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
 import { SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
 import { maxDumpBytes } from '../../transfer/live/read-keys.ts';
 import { closedSlots, positionIn, type Shard } from '../../transfer/live/shard.ts';
 import type { KeyName } from '../../transfer/write/entries.ts';
@@ -100,7 +99,7 @@ async function* keysOf(node: Peer, { source, context }: Snapshotting): AsyncGene
   let snapshot: Snapshot | undefined;
   try {
     snapshot = await readSnapshot(client, { clock, silenceMs, signal });
-    source.onRead(positionIn(parseInfo(String(await client.callOrFail(['INFO', 'replication'])))));
+    source.onRead(positionIn(await client.info('replication', {})));
     let heldBytes = 0;
     for await (const piece of snapshot.pieces) {
       const keys: RdbKey[] = [];

@@ -4,7 +4,7 @@
  * start, so that it has all earlier writes.
  */
 
-import { ReplyError } from '../../client/command.ts';
+import { ifSilent, ReplyError } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import {
   type ClusterNode,
@@ -14,7 +14,6 @@ import {
   type Topology,
 } from '../../cluster/topology.ts';
 import type { Clock } from '../../core/clock.ts';
-import { TribError } from '../../core/errors.ts';
 import { poll } from '../../core/poll.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 
@@ -74,14 +73,12 @@ async function sourceOf(
 
 /** Replication offset; undefined if the node does not report it or a replica has lost its master. */
 async function offsetOf(node: ClusterNode, pool: ClientPool, field: string): Promise<number | undefined> {
-  try {
-    const [reply] = await pool.at(node).pipeline([['INFO', 'replication']], { repeatable: true });
-    if (reply === undefined || reply instanceof ReplyError) return undefined;
-    const info = parseInfo(String(reply));
-    const isLinked = (info.get('master_link_status') ?? 'up') === 'up';
-    return isLinked && info.get('master_sync_in_progress') !== '1' ? infoNumber(info, field) : undefined;
-  } catch (error) {
-    if (error instanceof TribError && error.code !== 'auth') return undefined;
-    throw error;
-  }
+  const [reply] = await pool
+    .at(node)
+    .pipeline([['INFO', 'replication']], { repeatable: true })
+    .catch(ifSilent([]));
+  if (reply === undefined || reply instanceof ReplyError) return undefined;
+  const info = parseInfo(String(reply));
+  const isLinked = (info.get('master_link_status') ?? 'up') === 'up';
+  return isLinked && info.get('master_sync_in_progress') !== '1' ? infoNumber(info, field) : undefined;
 }

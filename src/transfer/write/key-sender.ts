@@ -37,7 +37,6 @@ import {
   groupByPlace,
   writingLane,
 } from './entries.ts';
-import { tryRefresh } from './try-refresh.ts';
 
 /** Size of a pipeline to one master. */
 export const batchBytes = 256 * 1024;
@@ -91,7 +90,7 @@ export class KeySender {
     const isOver = (): boolean => left.length === 0 || this.#isStopped;
     const sendLeft = async ({ renew }: Attempt): Promise<Round> => {
       // The failed node may no longer be the master.
-      if (hasFailed) await tryRefresh(this.#destination.router);
+      if (hasFailed) await this.#destination.router.tryRefresh();
       const round = new Round();
       await this.#attempt(left, round);
       if (round.again.length < left.length) renew();

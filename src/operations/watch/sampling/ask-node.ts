@@ -2,7 +2,7 @@
  * Queries one node for values that change every second. Requests only the necessary sections of INFO, which takes a
  * server about half the time of a full INFO.
  */
-import { type Command, ReplyError, refusal } from '../../../client/command.ts';
+import type { Command } from '../../../client/command.ts';
 import type { Peer } from '../../../client/peer.ts';
 import type { ClientPool } from '../../../client/pool.ts';
 import { messageOf } from '../../../core/errors.ts';
@@ -37,11 +37,7 @@ export async function askNode(pool: ClientPool, node: Asked, withSize: boolean):
       ? [['INFO', ...sections]]
       : sections.map((section) => ['INFO', section]);
   try {
-    const replies = await client.pipeline(questions, { timeoutMs: answerMs });
-    const texts = replies.map((reply, index) => {
-      if (reply instanceof ReplyError) throw refusal(client.address, questions[index] ?? [], reply);
-      return String(reply);
-    });
+    const texts = await client.callAllOrFail(questions, { timeoutMs: answerMs });
     const fields = parseInfo(texts.join('\n'));
     return { pulse: pulseOf(fields, clock.monotonicMs()), size: withSize ? sizeOf(fields) : undefined };
   } catch (error) {
