@@ -44,7 +44,7 @@ export function goalsOf(topology: Topology): Map<string, number> {
 export function missingFor(condition: Condition, topology: Topology, goals: Goals = new Map()): string[] {
   switch (condition) {
     case 'ok':
-      return [...silentOwners(topology), ...refusals(topology), ...uncovered(topology)];
+      return [...silentOwners(topology), ...refusals(viewsOf(topology)), ...uncovered(topology)];
     case 'converged':
       return [
         ...silences(topology),
@@ -69,7 +69,7 @@ export function stillPassing(topology: Topology): string[] {
   const isServed = viewsOf(topology).some(({ state }) => state === 'ok');
   return [
     ...(isWhole ? [...strangers(topology), ...differingRoles(topology)] : []),
-    ...(isWhole && isServed ? refusals(topology) : []),
+    ...(isWhole && isServed ? refusals(viewsOf(topology)) : []),
     ...(isPropagating(topology) ? ['the nodes disagree about the owners of slots'] : []),
   ];
 }
@@ -104,10 +104,9 @@ function silentOwners(topology: Topology): string[] {
   return silences({ ...topology, nodes: topology.nodes.filter((node) => owners.has(node)) });
 }
 
-function refusals({ nodes }: Topology): string[] {
-  return nodes
-    .filter(({ view }) => view?.state === 'fail')
-    .map((node) => `${nameOfNode(node)} refuses clients`);
+/** The nodes that answer CLUSTERDOWN. */
+export function refusals(views: readonly NodeView[]): string[] {
+  return views.filter(({ state }) => state === 'fail').map((view) => `${nameOfNode(view)} refuses clients`);
 }
 
 function uncovered(topology: Topology): string[] {

@@ -58,14 +58,12 @@ async function untilReady(
       await context.pool.at(node).callUnless(['CLUSTER', 'REPLICATE', through.id], isUnknownNode);
       return 'it does not know the owner of its slots yet';
     }
-    // Without cluster-require-full-coverage, the state is "ok" before the node knows any slot or epoch.
-    const reason = await whyUnaware(view, node, holders, isNudged, context);
-    return reason ?? (view.state === 'ok' ? undefined : 'it refuses clients');
+    return whyNotServing(view, node, holders, isNudged, context);
   });
 }
 
-/** Returns a reason unless the node knows the slots of all `owners`. In a "nudged" round they introduce themselves. */
-async function whyUnaware(
+/** Returns a reason unless the node knows the slots of all `owners` and serves. In a "nudged" round they introduce themselves. */
+async function whyNotServing(
   view: NodeView,
   node: NodeRef,
   owners: readonly NodeRef[],
@@ -73,7 +71,8 @@ async function whyUnaware(
   context: StepContext,
 ): Promise<string | undefined> {
   const unknown = owners.filter(({ id }) => (lineIn(view, id)?.slots.length ?? 0) === 0);
-  if (unknown.length === 0) return undefined;
+  // Without cluster-require-full-coverage, the state is "ok" before the node knows any slot or epoch.
+  if (unknown.length === 0) return view.state === 'ok' ? undefined : 'it refuses clients';
   if (isNudged)
     await introduce(
       unknown.map((owner) => [owner, node] as const),
@@ -120,10 +119,7 @@ async function untilKnowsOwners(
   owners: readonly NodeRef[],
   context: StepContext,
 ): Promise<void> {
-  await untilSo(node, context, async (view, isNudged) => {
-    const reason = await whyUnaware(view, node, owners, isNudged, context);
-    return reason ?? (view.state === 'ok' ? undefined : 'it refuses clients');
-  });
+  await untilSo(node, context, (view, isNudged) => whyNotServing(view, node, owners, isNudged, context));
 }
 
 /** Polls the node until `whyNot` returns undefined; in a "nudged" round other nodes should send it their state. */

@@ -50,7 +50,7 @@ describe('Waiting for nodes', () => {
     const waiting = waitServing({ kind: 'wait-serving', nodes: [ref] }, { ...context, joinTimeoutMs: 50 });
     await expect(waiting).rejects.toMatchObject({
       code: 'timeout',
-      message: expect.stringContaining('still refuses clients'),
+      message: expect.stringContaining('refuses clients'),
     });
   });
 

@@ -2,9 +2,10 @@
 
 import { isPropagating } from '../../cluster/disagreement.ts';
 import { isUp } from '../../cluster/node-state.ts';
+import { refusals } from '../../cluster/readiness.ts';
 import { planRecovery } from '../../cluster/recovery.ts';
 import { slotsInDoubt } from '../../cluster/slot-facts.ts';
-import { nameOfNode, type Topology } from '../../cluster/topology.ts';
+import type { Topology } from '../../cluster/topology.ts';
 import { type Context, joinLimits, stillWaiting } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -31,6 +32,5 @@ function whyNotYet(topology: Topology): string | undefined {
   if (nodes.some(({ importing }) => importing.length > 0)) return undefined;
   if (isPropagating(topology)) return 'the nodes disagree about the owners of slots';
   if (slotsInDoubt(topology).size > 0) return undefined;
-  const refusing = nodes.find(({ view }) => view?.state === 'fail');
-  return refusing && `${nameOfNode(refusing)} still refuses clients`;
+  return refusals(nodes.flatMap(({ view }) => view ?? []))[0];
 }

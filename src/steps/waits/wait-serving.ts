@@ -3,6 +3,7 @@
  * master. A new master refuses clients for its node timeout (at most 5 s).
  */
 
+import { refusals } from '../../cluster/readiness.ts';
 import { type StepContext, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { TribError } from '../../core/errors.ts';
@@ -18,11 +19,10 @@ export async function waitServing({ nodes }: WaitServing, context: StepContext):
   return waitFor(context, giveUp, async () => {
     const views = await tryAskNodes(context.pool, nodes);
     if (typeof views === 'string') return views;
-    const refusing = views.find(({ state }) => state === 'fail');
-    if (refusing !== undefined) return `${formatAddress(refusing.address)} still refuses clients`;
     const unlinked = views.find(({ masterLinkUp }) => masterLinkUp === false);
-    if (unlinked !== undefined)
-      return `${formatAddress(unlinked.address)} is not connected to its master yet`;
-    return undefined;
+    return (
+      refusals(views)[0] ??
+      (unlinked && `${formatAddress(unlinked.address)} is not connected to its master yet`)
+    );
   });
 }
