@@ -5,16 +5,10 @@
  * not. So each master starts as a replica of one of its future replicas, which owns the slots, and is then promoted.
  * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
  */
+
 import * as v from 'valibot';
-import {
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface ActivateMasters {
   readonly kind: 'activate-masters';

@@ -1,17 +1,10 @@
 /** Plans the step that gives slots to the node that has their keys, but is no replica of their master. */
+
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import {
-  carriesNoKeys,
-  isBlank,
-  type NodeRef,
-  nameOfRef,
-  none,
-  on,
-  type StepKind,
-  slotsAreSettled,
-} from './step-kind.ts';
+import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface Adopt {
   readonly kind: 'adopt';

@@ -1,18 +1,11 @@
 /** Plans the step that assigns unassigned slots to a node. */
+
 import * as v from 'valibot';
 import { slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { belongToOthers } from './move-slots.ts';
-import {
-  carriesNoKeys,
-  idsOf,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface AssignSlots {
   readonly kind: 'assign-slots';

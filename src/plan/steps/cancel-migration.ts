@@ -1,17 +1,10 @@
 /** Plans the step that cancels a failed atomic migration of Redis. */
+
 import { failedMigrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import {
-  idsOf,
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  notShown,
-  on,
-  refTo,
-  type StepKind,
-} from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, notShown, on, refTo, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface CancelMigration {
   readonly kind: 'cancel-migration';

@@ -2,21 +2,13 @@
  * Plans the steps that settle the owner of slots: a master takes unassigned slots, drops a claim that another master
  * has too, and other nodes are notified.
  */
+
 import * as v from 'valibot';
 import { nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { notMaster, ownedByOthers } from './open-slots.ts';
-import {
-  carriesNoKeys,
-  idsOf,
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  on,
-  type StepKind,
-  slotsAreSettled,
-} from './step-kind.ts';
+import { idsOf, type NodeRef, nameOfRef, none, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { carriesNoKeys, keepsKeysAndRoles } from './traits.ts';
 
 /** The node claims unassigned slots with an epoch that wins. */
 export interface TakeSlots {

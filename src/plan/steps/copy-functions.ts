@@ -1,15 +1,9 @@
 /** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
+
 import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import {
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface CopyFunctions {
   readonly kind: 'copy-functions';

@@ -3,7 +3,8 @@
 import * as v from 'valibot';
 import { nameOfNode, nodeById } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { carriesNoKeys, isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { isBlank, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface Forget {
   readonly kind: 'forget';

@@ -3,7 +3,8 @@
 import { isSettled } from '../../cluster/merge.ts';
 import { nameOfNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
-import { carriesNoKeys, type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 /** Connects the node with the members, which already know each other. */
 export interface Join {

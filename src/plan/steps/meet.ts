@@ -1,5 +1,7 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
-import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 import { onlyWaits } from './waits.ts';
 
 /** Connects every node with every other. */

@@ -1,15 +1,10 @@
 /** Plans the steps that open slots between two masters, and close slots on one. */
+
 import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import {
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  on,
-  type StepKind,
-  slotsAreSettled,
-} from './step-kind.ts';
+import { type NodeRef, nameOfRef, on, type StepKind, slotsAreSettled } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 /** Sets slots to migrating on the source and importing on the target, replacing any earlier state. */
 export interface OpenSlots {

@@ -1,6 +1,8 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
+
 import * as v from 'valibot';
-import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface Reconnect {
   readonly kind: 'reconnect';

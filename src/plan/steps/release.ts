@@ -1,5 +1,7 @@
 /** Plans the step that turns a replica into a master without slots. */
-import { carriesNoKeys, type NodeRef, nameOfRef, notShown, on, type StepKind } from './step-kind.ts';
+
+import { type NodeRef, nameOfRef, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 /** The replica discards its data, which its master keeps. */
 export interface Release {

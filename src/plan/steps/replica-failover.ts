@@ -2,15 +2,9 @@
  * Plans the step that keeps nodes from being elected while they lack their master's data. It sets the directive
  * cluster-replica-no-failover.
  */
-import {
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface ReplicaFailover {
   readonly kind: 'replica-failover';

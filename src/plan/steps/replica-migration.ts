@@ -2,8 +2,10 @@
  * Plans the step that allows or prevents a node from becoming a replica of the master that takes the last slot of its
  * shard. It sets the directive cluster-allow-replica-migration.
  */
+
 import * as v from 'valibot';
-import { carriesNoKeys, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface ReplicaMigration {
   readonly kind: 'replica-migration';

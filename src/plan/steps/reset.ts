@@ -1,14 +1,7 @@
 /** Plans the step that resets a node which has left the cluster. */
-import {
-  carriesNoKeys,
-  isBlank,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+
+import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys } from './traits.ts';
 
 export interface Reset {
   readonly kind: 'reset';

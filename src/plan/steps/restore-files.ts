@@ -13,7 +13,8 @@ import {
 import type { AuxData } from '../../protocol/modules/aux-data.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
-import { keepsKeysAndRoles, type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 /** A verified RDB file. */
 export interface VerifiedFile {

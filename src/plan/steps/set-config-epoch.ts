@@ -1,13 +1,7 @@
 /** Plans the step that gives a new node a unique config epoch. */
-import {
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  on,
-  type StepKind,
-} from './step-kind.ts';
+
+import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface SetConfigEpoch {
   readonly kind: 'set-config-epoch';

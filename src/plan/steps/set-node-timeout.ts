@@ -1,13 +1,7 @@
 /** Plans the step that sets the node timeout of one node. */
-import {
-  isBlank,
-  keepsKeysAndRoles,
-  type NodeRef,
-  nameOfRef,
-  none,
-  notShown,
-  type StepKind,
-} from './step-kind.ts';
+
+import { isBlank, type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface SetNodeTimeout {
   readonly kind: 'set-node-timeout';

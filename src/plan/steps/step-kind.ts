@@ -136,12 +136,6 @@ export function notShown(): boolean {
   return false;
 }
 
-/** For a kind that gives no node keys, so that it needs no pacing and can run beside its neighbours. */
-export const carriesNoKeys = { routes: none, runs: 'together', pacing: 'none' } as const;
-
-/** For such a kind that also overwrites no data and leaves the expected roles as they are. */
-export const keepsKeysAndRoles = { ...carriesNoKeys, discards: none, predict: none } as const;
-
 export function slotsAreSettled(
   { slots }: { readonly slots: readonly SlotRange[] },
   { doubtful }: Evidence,

@@ -1,6 +1,8 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
+
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
-import { keepsKeysAndRoles, type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
