@@ -155,20 +155,30 @@ export function refusal(address: Address, command: Command, error: ReplyError): 
   }
 }
 
-/** For `catch`: the value that stands for a server which fails or refuses. Any other error is a bug, and is thrown. */
-export function ifFailed<const T>(value: T): (error: unknown) => T {
+/** For `catch`: the value that stands for an expected error. Any other is thrown. */
+export function ifExpected<const T>(
+  isExpected: (error: unknown) => boolean,
+  value: T,
+): (error: unknown) => T {
   return (error) => {
-    if (error instanceof TribError || error instanceof ReplyError) return value;
+    if (isExpected(error)) return value;
     throw error;
   };
 }
 
+/** For `catch`: the value that stands for an error of this class. */
+export function ifThrown<const T>(kind: new (...args: never[]) => Error, value: T): (error: unknown) => T {
+  return ifExpected((error) => error instanceof kind, value);
+}
+
+/** For `catch`: the value that stands for a server which fails or refuses. Any other error is a bug, and is thrown. */
+export function ifFailed<const T>(value: T): (error: unknown) => T {
+  return ifExpected((error) => error instanceof TribError || error instanceof ReplyError, value);
+}
+
 /** Like `ifFailed`, but a refused login or permission is thrown too: it does not pass, and the operator must know. */
 export function ifSilent<const T>(value: T): (error: unknown) => T {
-  return (error) => {
-    if (error instanceof TribError && error.code !== 'auth') return value;
-    throw error;
-  };
+  return ifExpected((error) => error instanceof TribError && error.code !== 'auth', value);
 }
 
 /** The server denies the command, or does not have it. */

@@ -3,7 +3,7 @@
  * disconnects its clients. Source: redis-cli.c clusterManagerCommandDeleteNode.
  */
 
-import { ConnectionLost, ReplyError, refusal } from '../client/command.ts';
+import { ConnectionLost, ifThrown, ReplyError, refusal } from '../client/command.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -72,10 +72,5 @@ async function keysThatStay(node: NodeRef, context: StepContext): Promise<number
 /** Undefined if the node does not answer. Throws a TribError if it refuses. */
 async function viewOf(node: NodeRef, context: StepContext): Promise<NodeView | undefined> {
   if ((await presenceOf(node, context)) === 'gone') return undefined;
-  try {
-    return await askNode(context.pool, node);
-  } catch (error) {
-    if (error instanceof ConnectionLost) return undefined;
-    throw error;
-  }
+  return askNode(context.pool, node).catch(ifThrown(ConnectionLost, undefined));
 }

@@ -3,7 +3,7 @@
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
 
-import type { Command, Reply } from '../client/command.ts';
+import { type Command, ifThrown, type Reply } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
@@ -24,13 +24,8 @@ export async function databasesOf(client: NodeClient): Promise<number[]> {
 export async function lackingDatabases(client: NodeClient, databases: readonly number[]): Promise<number[]> {
   const lacks = await Promise.all(
     databases.map(async (database) => {
-      try {
-        await client.in(database).connect();
-        return false;
-      } catch (error) {
-        if (error instanceof NoSuchDatabase) return true;
-        throw error;
-      }
+      const connecting = client.in(database).connect();
+      return connecting.then(() => false, ifThrown(NoSuchDatabase, true));
     }),
   );
   return databases.filter((_, index) => lacks[index]);

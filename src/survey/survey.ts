@@ -1,6 +1,6 @@
 /** Surveys a cluster: queries all nodes concurrently and merges their views into one topology. Only reads. */
 
-import { ifFailed, isTemporary } from '../client/command.ts';
+import { ifFailed, ifThrown, isTemporary } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { OtherServer } from '../client/proof.ts';
 import { areOfClones } from '../cluster/clones.ts';
@@ -31,13 +31,8 @@ export interface SurveyOptions extends Pick<AskOptions, 'settings' | 'timeoutMs'
 type Options = AskOptions & SurveyOptions;
 
 /** Returns undefined if the seed is a Sentinel, for commands that work with Sentinels too. */
-export async function unlessSentinel(surveying: Promise<Topology>): Promise<Topology | undefined> {
-  try {
-    return await surveying;
-  } catch (error) {
-    if (error instanceof IsSentinel) return undefined;
-    throw error;
-  }
+export function unlessSentinel(surveying: Promise<Topology>): Promise<Topology | undefined> {
+  return surveying.catch(ifThrown(IsSentinel, undefined));
 }
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */

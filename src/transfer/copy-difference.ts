@@ -2,11 +2,12 @@
  * Compares two copies of a key, by value and by absolute expiry. Moves, imports, restores and `trib verify` all decide
  * with it. Pure.
  */
-import { BytesError } from '../core/bytes.ts';
+
 import type { DataDifference } from '../plan/reports.ts';
 import { moduleTypeOf } from '../protocol/modules/parts.ts';
 import { differenceOfModuleValues } from '../protocol/modules/values.ts';
 import { differenceOf, isSameHyperLogLog } from '../protocol/rdb/difference.ts';
+import { unlessMalformed } from '../protocol/rdb/malformed.ts';
 import { rdbTypes } from '../protocol/rdb/objects.ts';
 import { objectFor } from '../protocol/rdb/older-formats.ts';
 import { isSameObject, type RawObject } from '../protocol/rdb/raw-object.ts';
@@ -73,10 +74,5 @@ function differenceOfObjects(
 /** Also true if the key or all of its fields have expired. */
 function isGone({ object, expireAtMs }: Copy, nowMs: number): boolean {
   if (object === undefined || (expireAtMs !== -1 && expireAtMs <= nowMs)) return true;
-  try {
-    return objectFor(REDIS_8_VERSION, object, nowMs) === undefined;
-  } catch (error) {
-    if (error instanceof BytesError) return false;
-    throw error;
-  }
+  return unlessMalformed(false, () => objectFor(REDIS_8_VERSION, object, nowMs) === undefined);
 }

@@ -2,7 +2,7 @@
  * Distinguishes open slots that are being moved from those that an interrupted move left behind. trib jobs report
  * their slots; for other tools the slots are observed briefly. Changes nothing.
  */
-import { isTemporary } from '../../client/command.ts';
+import { ifExpected, isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type OpenSlots, openSlotsIn } from '../../cluster/open-slots.ts';
 import { answeringMasters } from '../../cluster/slot-facts.ts';
@@ -65,10 +65,7 @@ function described(
 }
 
 /** A node may fail while slots move; then they do not move any more. */
-function noneIfUnreachable(error: unknown): number[] {
-  if (isTemporary(error)) return [];
-  throw error;
-}
+const noneIfUnreachable = ifExpected<number[]>(isTemporary, []);
 
 /** The groups that change within the observation time: a slot is closed, or keys move from source to target. */
 async function watched(

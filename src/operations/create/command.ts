@@ -8,6 +8,7 @@ import { type FlagsOf, planFlags, waitForNodesFlags, wholeNumber } from '../../c
 import { refuseOtherCluster } from '../../cli/profiles/own-cluster.ts';
 import { Runner } from '../../cli/runner.ts';
 import { clusterOfFile, parseCluster, takeProfile } from '../../cli/seeds.ts';
+import { ifThrown } from '../../client/command.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { fewestMasters, masterCount } from '../../cluster/placement.ts';
 import { counted } from '../../core/counted.ts';
@@ -110,13 +111,8 @@ async function acceptsFewMasters(nodeCount: number, flags: Flags, asker: Asker):
   if (masters === 0 || masters >= fewestMasters) return false;
   if (flags.yes || approvesAll(process.env)) return true;
   const question = `Automatic failover needs at least ${fewestMasters} masters, got ${masters}. Are you sure?`;
-  try {
-    return await asker.confirm(question, asRedisCli(question));
-  } catch (error) {
-    // The pipe has no answer.
-    if (error instanceof TribError) return false;
-    throw error;
-  }
+  // The pipe has no answer.
+  return asker.confirm(question, asRedisCli(question)).catch(ifThrown(TribError, false));
 }
 
 /** Asks only if the nodes are enough for replicas. */

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, unlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 
 const keptBytes = 4096;
 const keptLines = 10;
@@ -48,12 +48,9 @@ export class OutputTail {
 
 function openNameless(): number | undefined {
   const path = join(tmpdir(), `trib-exec-${randomUUID()}`);
-  try {
+  return unlessSystemError(() => {
     const file = openSync(path, 'ax+', 0o600);
     unlinkSync(path);
     return file;
-  } catch (error) {
-    expectSystemError(error);
-    return undefined;
-  }
+  });
 }

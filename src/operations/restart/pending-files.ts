@@ -3,7 +3,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { NodeToRestart, PendingRestarts } from '../../context/restarts.ts';
-import { expectSystemError } from '../../core/expected-errors.ts';
+import { unlessSystemError } from '../../core/expected-errors.ts';
 import { makeFolder } from '../../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../../core/platform.ts';
 import { quoted } from '../../core/shell-words.ts';
@@ -49,11 +49,6 @@ export class PendingFiles implements PendingRestarts {
   /** Undefined if the file is missing or cannot be used; the journal warns about a folder that cannot be written. */
   #withFile<T>(nodeId: string, use: (file: string) => T): T | undefined {
     if (this.#dir === undefined) return undefined;
-    try {
-      return use(join(this.#dir, `${nodeId}.restarting`));
-    } catch (error) {
-      expectSystemError(error);
-      return undefined;
-    }
+    return unlessSystemError(() => use(join(this.#dir, `${nodeId}.restarting`)));
   }
 }

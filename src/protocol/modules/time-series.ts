@@ -2,7 +2,9 @@
  * Reads a value of RedisTimeSeries. Equal series can have other bytes: a snapshot has the compaction rules and DUMP does
  * not, and the chunks depend on the order of the writes. Source: RedisTimeSeries rdb.c series_rdb_save.
  */
+
 import { BytesError } from '../../core/bytes.ts';
+import { unlessMalformed } from '../rdb/malformed.ts';
 import type { RawObject } from '../rdb/raw-object.ts';
 import type { CompactionRule } from './compaction.ts';
 import { decodeSamples, SAMPLE_BYTES } from './gorilla.ts';
@@ -34,7 +36,7 @@ export function contentOfSeries(parts: Parts): Part[] {
 
 /** The rules of a series in a snapshot; undefined if its encoding is unknown. */
 export function rulesInValue(db: number, source: string, object: RawObject): CompactionRule[] | undefined {
-  try {
+  return unlessMalformed(undefined, () => {
     const parts = new Parts(object);
     const { retention, last } = readHead(parts);
     const rules: CompactionRule[] = [];
@@ -47,10 +49,7 @@ export function rulesInValue(db: number, source: string, object: RawObject): Com
       rules.push({ db, source, destination, aggregator, bucketMs, alignMs, ...ofSource });
     }
     return rules;
-  } catch (error) {
-    if (error instanceof BytesError) return undefined;
-    throw error;
-  }
+  });
 }
 
 /** Stops before the number of rules. */

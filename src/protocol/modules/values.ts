@@ -1,5 +1,7 @@
 /** Compares values of modules in the way that known.ts lists for their type. Pure. */
+
 import { BytesError } from '../../core/bytes.ts';
+import { unlessMalformed } from '../rdb/malformed.ts';
 import type { RawObject } from '../rdb/raw-object.ts';
 import { type Comparison, moduleOfType } from './known.ts';
 import { joinParts, moduleTypeOf, type Part, Parts } from './parts.ts';
@@ -33,16 +35,13 @@ export function differenceOfModuleValues(
   b: RawObject,
 ): 'type' | 'value' | 'undecided' | undefined {
   if (moduleTypeOf(a) !== moduleTypeOf(b)) return 'type';
-  try {
+  return unlessMalformed('undecided', () => {
     const [first, second] = [contentOf(a), contentOf(b)];
     if (first.format !== second.format) return 'undecided';
     if (first.bytes.equals(second.bytes)) return undefined;
     if (first.format === undefined) return 'undecided';
     return comparisonOf(a) === 'json' && differsOnlyInNotation(a, b) ? 'undecided' : 'value';
-  } catch (error) {
-    if (error instanceof BytesError) return 'undecided';
-    throw error;
-  }
+  });
 }
 
 function comparisonOf(object: RawObject | undefined): Comparison | undefined {

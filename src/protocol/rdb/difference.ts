@@ -1,6 +1,8 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
-import { ByteReader, BytesError } from '../../core/bytes.ts';
+
+import { ByteReader } from '../../core/bytes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
+import { unlessMalformed } from './malformed.ts';
 import { decodeObject, type RawObject } from './raw-object.ts';
 import { isSameValue } from './same-value.ts';
 import { lagOf } from './stream-counter.ts';
@@ -17,12 +19,7 @@ const STRING = 0;
 export function isSameHyperLogLog(a: RawObject, b: RawObject): boolean {
   if (a.type !== STRING || b.type !== STRING) return false;
   const registersOf = ({ body }: RawObject): Buffer => withoutCachedCount(readBytes(new ByteReader(body)));
-  try {
-    return registersOf(a).equals(registersOf(b));
-  } catch (error) {
-    if (error instanceof BytesError) return false;
-    throw error;
-  }
+  return unlessMalformed(false, () => registersOf(a).equals(registersOf(b)));
 }
 
 /**
@@ -30,16 +27,13 @@ export function isSameHyperLogLog(a: RawObject, b: RawObject): boolean {
  * expired before `nowMs` (Unix ms).
  */
 export function differenceOf(a: RawObject, b: RawObject, nowMs: number): ValueDifference | undefined {
-  try {
+  return unlessMalformed('value', () => {
     const [first, second] = [decodeObject(a), decodeObject(b)];
     const difference = differenceOfValues(first, second, nowMs);
     if (difference !== undefined || a.type === UNCOUNTED_STREAM || b.type === UNCOUNTED_STREAM)
       return difference;
     return keepsLags(first, second) ? undefined : 'groups';
-  } catch (error) {
-    if (error instanceof BytesError) return 'value';
-    throw error;
-  }
+  });
 }
 
 function differenceOfValues(a: RdbValue, b: RdbValue, nowMs: number): ValueDifference | undefined {

@@ -2,8 +2,10 @@
  * Converts values between RDB files and DUMP payloads without decoding them, and compares them.
  * Source: Redis cluster.c createDumpPayload.
  */
-import { ByteReader, BytesError } from '../../core/bytes.ts';
+
+import { ByteReader } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
+import { unlessMalformed } from './malformed.ts';
 import { decoderOf, rdbTypes, readObject } from './objects.ts';
 import { isSameValue } from './same-value.ts';
 import { payloadVersionOf, skipObject } from './skip.ts';
@@ -69,14 +71,11 @@ export function decodeObject({ type, body }: RawObject): RdbValue {
  */
 export function isSameObject(a: RawObject, b: RawObject, nowMs = 0): boolean {
   if (a.type === b.type && a.body.equals(b.body)) return true;
-  try {
+  return unlessMalformed(false, () => {
     if (a.type === STRING && b.type === STRING) return bytesOf(a).equals(bytesOf(b));
     if (a.type === b.type && canonical(a) === canonical(b)) return true;
     return isDecoded(a) && isDecoded(b) && isSameValue(decodeObject(a), decodeObject(b), nowMs);
-  } catch (error) {
-    if (error instanceof BytesError) return false;
-    throw error;
-  }
+  });
 }
 
 function bytesOf({ body }: RawObject): Buffer {

@@ -1,5 +1,5 @@
 /** Compares decoded values, regardless of the encodings from which they were read. */
-import { compareIds, type StreamId } from '../text/stream-id.ts';
+import { compareIds, idText } from '../text/stream-id.ts';
 import type { RdbCollection, RdbHash, RdbSortedSet, RdbStream, RdbStreamGroup, RdbValue } from './values.ts';
 import type { RdbVectorSet } from './vector-sets.ts';
 
@@ -93,8 +93,4 @@ function groupText({ name, lastId, entriesRead, consumers, pending, released = [
     waiting,
     released.map(idText),
   ]);
-}
-
-function idText({ ms, seq }: StreamId): string {
-  return `${ms}-${seq}`;
 }

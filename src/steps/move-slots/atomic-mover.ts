@@ -3,7 +3,7 @@
  * operator interrupts, and explains failures.
  */
 
-import { type Command, ifFailed, NotNow, type Reply, ReplyError } from '../../client/command.ts';
+import { type Command, ifFailed, ifThrown, NotNow, type Reply, ReplyError } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import { isWaitedFor } from '../../client/waiting.ts';
 import { type StepContext, uninterruptible, waitFor } from '../../context/context.ts';
@@ -283,8 +283,5 @@ function ownsAll(nodeId: string, slots: readonly SlotRange[], lines: readonly No
 
 /** Undefined if the node is loading: a source that gave away its last slot loads the data of the target. */
 function unlessLoading<T>(answer: Promise<T>): Promise<T | undefined> {
-  return answer.catch((error: unknown) => {
-    if (error instanceof NotNow) return undefined;
-    throw error;
-  });
+  return answer.catch(ifThrown(NotNow, undefined));
 }

@@ -16,6 +16,7 @@ import {
   type Command,
   ConnectionLost,
   ifFailed,
+  ifThrown,
   type Reply,
   ReplyError,
   refusal,
@@ -195,14 +196,9 @@ export async function notifySource(
   slots: readonly number[],
 ): Promise<number[]> {
   const commands = setSlots(slots, 'NODE', step.target.id);
-  let replies: Reply[];
-  try {
-    replies = await sendSetSlots(source, sourceInfo, commands);
-  } catch (error) {
-    // The target owns the slots and announces them, so a source that was unreachable learns from gossip.
-    if (error instanceof ConnectionLost) return [];
-    throw error;
-  }
+  // The target owns the slots and announces them, so a source that was unreachable learns from gossip.
+  const replies = await sendSetSlots(source, sourceInfo, commands).catch(ifThrown(ConnectionLost, undefined));
+  if (replies === undefined) return [];
   return slots.filter((_, index) => {
     const reply = replies[index];
     // A source with unreachable replicas learns from gossip.
