@@ -1,7 +1,7 @@
 /** Finds the folders of the user, by the XDG Base Directory Specification. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { expectSystemError } from '../core/expected-errors.ts';
+import { unlessSystemError } from '../core/expected-errors.ts';
 
 const defaults = { XDG_STATE_HOME: '.local/state', XDG_CONFIG_HOME: '.config' };
 
@@ -14,11 +14,6 @@ export function folderOfTrib(variable: keyof typeof defaults, env = process.env)
 }
 
 export function homeFolder(): string | undefined {
-  try {
-    return homedir() || undefined;
-  } catch (error) {
-    expectSystemError(error);
-    // HOME is not set, and the user ID is not in the password file.
-    return undefined;
-  }
+  // It fails if HOME is not set, and the user ID is not in the password file.
+  return unlessSystemError(homedir) || undefined;
 }

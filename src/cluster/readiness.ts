@@ -94,6 +94,13 @@ export function copiesUnderWay(
   });
 }
 
+/** The nodes among these that load their data. */
+export function loads(nodes: readonly ClusterNode[]): string[] {
+  return nodes
+    .filter(({ refusal }) => refusal === 'loading')
+    .map((node) => `${nameOfNode(node)} is loading its data`);
+}
+
 function silences({ nodes }: Topology): string[] {
   return nodes.filter(({ view }) => view === undefined).map((node) => `${nameOfNode(node)} does not answer`);
 }

@@ -10,7 +10,7 @@ import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
 import { isUnknownNode } from '../protocol/text/server-replies.ts';
 import { askNode, tryAskNodes } from '../survey/ask-node.ts';
-import { failover, takeOver } from './failover/run.ts';
+import { failover, isServing, takeOver } from './failover/run.ts';
 import { introduce } from './meet/run.ts';
 
 /**
@@ -25,7 +25,10 @@ export async function activateMasters(
   { masters }: ActivateMasters,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const waiting = await filterAsync(masters, async ({ node }) => !(await isServing(node, context)));
+  const waiting = await filterAsync(
+    masters,
+    async ({ node }) => !isServing(await askNode(context.pool, node)),
+  );
   const holders = masters.map(({ through }) => through);
   await Promise.all(waiting.map((master) => untilReady(master, holders, context)));
   // One after another: masters promoted at the same time would choose the same epoch.
@@ -39,12 +42,6 @@ export async function activateMasters(
 async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
   const results = await Promise.all(items.map(test));
   return items.filter((_, index) => results[index]);
-}
-
-async function isServing({ id, address }: NodeRef, { pool }: StepContext): Promise<boolean> {
-  const view = await askNode(pool, { id, address });
-  const own = lineIn(view, id);
-  return own?.masterId === undefined && (own?.slots.length ?? 0) > 0;
 }
 
 /** Waits until the node replicates the owner of its slots and would serve clients. */

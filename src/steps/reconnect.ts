@@ -10,7 +10,7 @@ import { missingLinks } from '../cluster/links.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { joinLimits, type StepContext } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
-import { Interrupted, TribError } from '../core/errors.ts';
+import { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Reconnect } from '../plan/steps/reconnect.ts';
@@ -32,14 +32,11 @@ export async function reconnect(
   { nodes, forgotten }: Reconnect,
   context: StepContext,
 ): Promise<'done' | 'already'> {
-  const views = await poll(() => tryAskNodes(context.pool, nodes), {
+  const views = (await poll(() => tryAskNodes(context.pool, nodes), {
     ...joinLimits(context),
     until: (answer) => typeof answer !== 'string',
-  });
-  if (typeof views === 'string')
-    throw context.signal.aborted
-      ? new Interrupted()
-      : new TribError('timeout', `Some nodes do not answer: ${views}.`);
+    giveUp: (reason) => new TribError('timeout', `Some nodes do not answer: ${reason}.`),
+  })) as readonly NodeView[];
   const mayBeBanned =
     forgotten === true && views.some((view) => hasTrait(versionFrom(view), 'gossips-forgotten-nodes'));
   const masters = nodes.filter((_, index) => isMaster(ownLineOf(views[index]?.lines ?? [])));

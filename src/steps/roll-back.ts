@@ -6,8 +6,7 @@
  * for a moment and both masters import the slot: they accept MIGRATE, but redirect clients to each other.
  */
 
-import type { Command } from '../client/command.ts';
-import { ReplyError } from '../client/command.ts';
+import { type Command, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { advice } from '../core/advice.ts';

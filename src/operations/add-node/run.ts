@@ -2,9 +2,9 @@
 
 import type { ClientPool } from '../../client/pool.ts';
 import { findProblems } from '../../cluster/health.ts';
-import { isUp, loadingMasters } from '../../cluster/node-state.ts';
-import { missingFor } from '../../cluster/readiness.ts';
-import { nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
+import { isUp } from '../../cluster/node-state.ts';
+import { loads, missingFor } from '../../cluster/readiness.ts';
+import { mastersOf, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, unchanged } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
@@ -55,10 +55,7 @@ export function addNode(options: AddNodeOptions): AsyncGenerator<TribEvent, void
 /** The script that creates the cluster may still be running. */
 async function whyUnavailable(pool: ClientPool, { seeds }: AddNodeOptions): Promise<string[]> {
   const topology = await survey(pool, seeds);
-  return [
-    ...loadingMasters(topology).map((node) => `${nameOfNode(node)} is loading its data.`),
-    ...missingFor('ok', topology, new Map()).map((reason) => `${reason}.`),
-  ];
+  return [...loads(mastersOf(topology)), ...missingFor('ok', topology)].map((reason) => `${reason}.`);
 }
 
 async function* add(

@@ -1,5 +1,6 @@
 /** Executes the plan of a new cluster, and checks the result. */
 
+import { ifFailed } from '../../client/command.ts';
 import { ClientPool } from '../../client/pool.ts';
 import { findProblems, hasErrors } from '../../cluster/health.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
@@ -59,10 +60,7 @@ async function unreachableAnnounced({ pool }: Context, { nodes }: Topology): Pro
       const isReached = await own
         .at({ id, address: announced })
         .connect(announcedTimeoutMs)
-        .then(
-          () => true,
-          () => false,
-        );
+        .then(() => true, ifFailed(false));
       return isReached ? [] : [formatAddress(announced)];
     }),
   );

@@ -5,6 +5,7 @@ import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
+import { loads } from '../../cluster/readiness.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
@@ -13,7 +14,7 @@ import { counted } from '../../core/counted.ts';
 import { formatDuration } from '../../core/duration.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { inTurn } from '../../engine/take-turns.ts';
-import { type Address, formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
+import { type Address, sameAddress } from '../../protocol/text/addresses.ts';
 import { infoNumber, parseInfo } from '../../protocol/text/info.ts';
 import { survey, surveyEach } from '../../survey/survey.ts';
 import { lackingReplicas, runCreatePlan } from './execute.ts';
@@ -67,9 +68,8 @@ async function* attempt(
       apart.nodes.find(({ view }) => view !== undefined && sameAddress(view.address, address)) ?? [],
   );
   // Its keys are not counted yet.
-  const loading = given.filter(({ refusal }) => refusal === 'loading');
-  if (loading.length > 0)
-    return { reasons: loading.map(({ address }) => `${formatAddress(address)} is loading its data`) };
+  const loading = loads(given);
+  if (loading.length > 0) return { reasons: loading };
   const rest = restOf(apart, castOf(given));
   if (rest !== undefined) {
     await refuseSuccessors(pool, given);

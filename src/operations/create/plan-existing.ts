@@ -4,7 +4,7 @@ import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { describeLink, missingLinks } from '../../cluster/links.ts';
 import { isAlone } from '../../cluster/node-state.ts';
-import { missingFor, whyBehind } from '../../cluster/readiness.ts';
+import { loads, missingFor, whyBehind } from '../../cluster/readiness.ts';
 import {
   type ClusterNode,
   countSlots,
@@ -72,9 +72,7 @@ export function whyNotReady(
     ...findProblems(cluster)
       .filter(({ kind }) => kind === 'split-brain' || kind === 'two-clusters')
       .map(({ message }) => message.replace(/\.$/, '')),
-    ...slotHolders(cluster)
-      .filter(({ refusal }) => refusal === 'loading')
-      .map((node) => `${nameOfNode(node)} is loading its data`),
+    ...loads(slotHolders(cluster)),
   ];
 }
 

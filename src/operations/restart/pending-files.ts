@@ -48,7 +48,7 @@ export class PendingFiles implements PendingRestarts {
 
   /** Undefined if the file is missing or cannot be used; the journal warns about a folder that cannot be written. */
   #withFile<T>(nodeId: string, use: (file: string) => T): T | undefined {
-    if (this.#dir === undefined) return undefined;
-    return unlessSystemError(() => use(join(this.#dir, `${nodeId}.restarting`)));
+    const dir = this.#dir;
+    return dir === undefined ? undefined : unlessSystemError(() => use(join(dir, `${nodeId}.restarting`)));
   }
 }

@@ -31,7 +31,7 @@ export async function announceSlots(step: AnnounceSlots, context: StepContext): 
   const outcomes = await Promise.all(
     nodes.map(async (node): Promise<'done' | 'already'> => {
       try {
-        return await new Announcement(step, announced, own.configEpoch, node, context).run();
+        return await announceTo(node, { owner, slots: announced, epoch: own.configEpoch }, context);
       } catch (error) {
         if (!(error instanceof TribError)) throw error;
         context.emit({ type: 'retrying', node: node.address, reason: error.message });
@@ -42,68 +42,49 @@ export async function announceSlots(step: AnnounceSlots, context: StepContext): 
   return outcomes.includes('done') ? 'done' : 'already';
 }
 
+/** What the nodes are to learn. */
+interface Claim {
+  readonly owner: NodeRef;
+  readonly slots: readonly number[];
+  readonly epoch: number;
+}
+
 /** Notifies one node of the owner of slots. */
-class Announcement {
-  readonly #owner: NodeRef;
-  readonly #slots: readonly number[];
-  readonly #epoch: number;
-  readonly #node: NodeRef;
-  readonly #context: StepContext;
-  readonly #client: NodeClient;
+async function announceTo(node: NodeRef, claim: Claim, context: StepContext): Promise<'done' | 'already'> {
+  const { pool, clock } = context;
+  let nudged = false;
+  const announce = async ({ count, elapsedMs }: Attempt): Promise<'done' | 'already' | undefined> => {
+    const lines = await fetchNodes(pool.at(node));
+    const seen = lines.find(({ id }) => id === claim.owner.id);
+    const outcome = await notify(pool.at(node), claim, lines, seen, elapsedMs > busTimeoutMs);
+    const knowsEpoch = seen !== undefined && seen.configEpoch >= claim.epoch;
+    if (outcome === 'up to date' && knowsEpoch) return count === 1 ? 'already' : 'done';
+    if (!nudged && elapsedMs > nudgeAfterMs) {
+      nudged = true;
+      await introduce([[claim.owner, node]], context);
+    }
+    return undefined;
+  };
+  return (
+    (await poll(announce, { clock, timeoutMs: epochTimeoutMs, triesAfterTimeout: true, pauseMs })) ?? 'done'
+  );
+}
 
-  constructor(
-    { owner }: AnnounceSlots,
-    slots: readonly number[],
-    epoch: number,
-    node: NodeRef,
-    context: StepContext,
-  ) {
-    this.#owner = owner;
-    this.#slots = slots;
-    this.#epoch = epoch;
-    this.#node = node;
-    this.#context = context;
-    this.#client = context.pool.at(node);
-  }
-
-  async run(): Promise<'done' | 'already'> {
-    let nudged = false;
-    const announce = async ({ count, elapsedMs }: Attempt): Promise<'done' | 'already' | undefined> => {
-      const lines = await fetchNodes(this.#client);
-      const seen = lines.find(({ id }) => id === this.#owner.id);
-      const outcome = await this.#notify(lines, seen, elapsedMs > busTimeoutMs);
-      const knowsEpoch = seen !== undefined && seen.configEpoch >= this.#epoch;
-      if (outcome === 'up to date' && knowsEpoch) return count === 1 ? 'already' : 'done';
-      if (!nudged && elapsedMs > nudgeAfterMs) {
-        nudged = true;
-        await introduce([[this.#owner, this.#node]], this.#context);
-      }
-      return undefined;
-    };
-    return (
-      (await poll(announce, {
-        clock: this.#context.clock,
-        timeoutMs: epochTimeoutMs,
-        triesAfterTimeout: true,
-        pauseMs,
-      })) ?? 'done'
-    );
-  }
-
-  /** Sends what the cluster bus does not deliver: a node ignores claims to slots that it imports. */
-  async #notify(
-    lines: readonly NodeLine[],
-    seen: NodeLine | undefined,
-    isLate: boolean,
-  ): Promise<'notified' | 'waits' | 'up to date'> {
-    const known = SlotSet.fromRanges(seen?.slots ?? []);
-    const unknown = this.#slots.filter((slot) => !known.has(slot));
-    const own = ownLineOf(lines);
-    if (unknown.length === 0 || !isMaster(own)) return 'up to date';
-    const ignored = new Set(own.importing.map(({ slot }) => slot));
-    const toNotify = isLate ? unknown : unknown.filter((slot) => ignored.has(slot));
-    if (toNotify.length === 0) return 'waits';
-    await sendAll(this.#client, setSlots(toNotify, 'NODE', this.#owner.id));
-    return 'notified';
-  }
+/** Sends what the cluster bus does not deliver: a node ignores claims to slots that it imports. */
+async function notify(
+  client: NodeClient,
+  { owner, slots }: Claim,
+  lines: readonly NodeLine[],
+  seen: NodeLine | undefined,
+  isLate: boolean,
+): Promise<'notified' | 'waits' | 'up to date'> {
+  const known = SlotSet.fromRanges(seen?.slots ?? []);
+  const unknown = slots.filter((slot) => !known.has(slot));
+  const own = ownLineOf(lines);
+  if (unknown.length === 0 || !isMaster(own)) return 'up to date';
+  const ignored = new Set(own.importing.map(({ slot }) => slot));
+  const toNotify = isLate ? unknown : unknown.filter((slot) => ignored.has(slot));
+  if (toNotify.length === 0) return 'waits';
+  await sendAll(client, setSlots(toNotify, 'NODE', owner.id));
+  return 'notified';
 }

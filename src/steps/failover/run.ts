@@ -65,7 +65,7 @@ export async function takeOver(
   }
 }
 
-function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
+export function isServing(view: Pick<NodeView, 'id' | 'lines'>): boolean {
   const own = view.lines.find(({ id }) => id === view.id);
   return own?.flags.includes('master') === true && own.slots.length > 0;
 }
@@ -174,15 +174,15 @@ async function untilPromoted(
   await waitFor(limited, giveUp, async ({ elapsedMs }) => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') return views;
-    const [view] = views;
-    if (view !== undefined && hasWon(view, master)) return undefined;
+    const view = views[0] as NodeView;
+    if (hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;
-    isMistaken = view !== undefined && isServing(view);
+    isMistaken = isServing(view);
     const isOver = elapsedMs > secondMs && !isRepeated;
     isRepeated ||= isOver;
     // After the correction by other nodes, start the failover again.
     const isSetRight = wasMistaken && !isMistaken;
-    if (view !== undefined && (isSetRight || isOver)) await sendFailover(replica, way, context);
+    if (isSetRight || isOver) await sendFailover(replica, way, context);
     const reason = isMistaken
       ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
       : whyNotYet(view, master);
@@ -192,8 +192,7 @@ async function untilPromoted(
 }
 
 /** The most likely reason, from the replica's own view. */
-function whyNotYet(view: NodeView | undefined, master: NodeRef): string {
-  if (view === undefined) return 'it does not answer';
+function whyNotYet(view: NodeView, master: NodeRef): string {
   const voters = view.lines.filter(({ flags, slots }) => flags.includes('master') && slots.length > 0);
   const able = voters.filter((line) => line.linkState === 'connected' && !isFailing(line));
   if (able.length <= voters.length / 2) {

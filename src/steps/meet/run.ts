@@ -3,8 +3,7 @@
  * large one each node meets those 1, 2, 4, ... places before it, and gossip connects the rest.
  */
 
-import type { Command } from '../../client/command.ts';
-import { ifFailed } from '../../client/command.ts';
+import { type Command, ifFailed } from '../../client/command.ts';
 import { OtherServer } from '../../client/proof.ts';
 import type { StepContext } from '../../context/context.ts';
 import { allEnded } from '../../core/all-ended.ts';
