@@ -1,7 +1,9 @@
 /** Plans the step that gives all nodes the ACL users of one. It names the users, and reads their rules when it runs. */
+
 import * as v from 'valibot';
 import { listOf } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface UserChanges {
   readonly node: NodeRef;
@@ -54,11 +56,8 @@ export const copyUsersKind: StepKind<CopyUsers> = {
   needs: ({ targets }) => targets.map(({ node }) => node),
   whyNot: none,
   rights: ({ targets }) => targets.flatMap((target) => on([target.node], ...commandsFor(target))),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
+  ...keepsKeysAndRoles,
   runs: 'alone',
-  pacing: 'none',
 };

@@ -2,11 +2,13 @@
  * Plans the step that gives time series the compaction rules which they lack after a move or a restore. It lists the
  * rules, because no server has them if trib is killed right after a MIGRATE.
  */
+
 import * as v from 'valibot';
 import { counted } from '../../core/counted.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Entries } from '../field-schemas.ts';
 import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface KeepRules {
   readonly kind: 'keep-rules';
@@ -37,12 +39,9 @@ export const keepRulesKind: StepKind<KeepRules> = {
   whyNot: () => [],
   // The preflight adds them for the routes that lose rules.
   rights: none,
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
+  ...keepsKeysAndRoles,
   runs: 'alone',
-  pacing: 'none',
   follow: (step, masterNow) => ({ ...step, masters: step.masters.map(masterNow) }),
 };

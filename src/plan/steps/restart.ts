@@ -2,8 +2,10 @@
  * Plans the steps of a rolling restart. They find their node by ID and decide by its present role, since addresses and
  * roles change while they run. How a node is restarted is never part of a plan.
  */
+
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface Restart {
   readonly kind: 'restart';
@@ -66,15 +68,12 @@ export const failBackKind: StepKind<FailBack> = {
       [node, ...replicas].flatMap(({ id }) => nodeById(topology, id) ?? []),
       'cluster|failover',
     ),
-  routes: none,
   changes: none,
-  discards: none,
-  predict: none,
   // Until its restart, the node is a master because it has not handed over yet.
   isDone: ({ node }, { topology, awaitsRestart }) =>
     !awaitsRestart(node.id) && nodeById(topology, node.id)?.role === 'master',
+  ...keepsKeysAndRoles,
   runs: 'alone',
-  pacing: 'none',
 };
 
 /** The node, if it answers with a new run ID. */

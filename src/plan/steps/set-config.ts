@@ -1,7 +1,9 @@
 /** Plans the step that changes one setting on several nodes, or on none. */
+
 import * as v from 'valibot';
 import { groupBy } from '../../core/collections.ts';
 import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles } from './traits.ts';
 
 export interface SetConfig {
   readonly kind: 'set-config';
@@ -41,12 +43,9 @@ export const setConfigKind: StepKind<SetConfig> = {
   needs: nodesOf,
   whyNot: none,
   rights: (step) => on(nodesOf(step), 'config|set', ...(step.rewrite ? ['config|rewrite'] : [])),
-  routes: none,
   // No claim: a running move may need a larger maxmemory or buffer.
   changes: none,
-  discards: none,
-  predict: none,
   isDone: notShown,
+  ...keepsKeysAndRoles,
   runs: 'alone',
-  pacing: 'none',
 };
