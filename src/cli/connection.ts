@@ -1,6 +1,6 @@
 /** Turns flags, addresses, profiles and the environment into the settings with which a command connects to nodes. */
 import { boolean, string } from '@oclif/core/flags';
-import type { OperationOptions } from '../context/options.ts';
+import type { SeededOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
 import type { Side, Sides } from './advised-access.ts';
@@ -61,8 +61,8 @@ export type ConnectionFlags = Partial<FlagsOf<typeof connectionFlags>> & SourceF
 
 export interface Access {
   readonly connection: Pick<
-    OperationOptions,
-    'credentials' | 'sourceCredentials' | 'tls' | 'sourceTls' | 'client'
+    SeededOptions,
+    'seeds' | 'credentials' | 'sourceCredentials' | 'tls' | 'sourceTls' | 'client'
   >;
   readonly cluster: NamedCluster;
   /** For the commands that trib advises. They never contain a password. */
@@ -96,6 +96,7 @@ export async function accessOf(
   const onlyMembers = own.side.profile !== undefined && { onlyMembers: true };
   return {
     connection: {
+      seeds: cluster.seeds,
       credentials: own.credentials,
       sourceCredentials: from?.credentials,
       tls: own.tls,

@@ -5,7 +5,7 @@
 
 import type { Topology } from '../cluster/topology.ts';
 import { type Finished, note, type TribEvent, unchanged, warning } from '../context/events.ts';
-import type { OperationOptions } from '../context/options.ts';
+import type { SeededOptions } from '../context/options.ts';
 import { Pace } from '../context/throttle/pace.ts';
 import { systemClock } from '../core/clock.ts';
 import { exitCodes } from '../core/errors.ts';
@@ -53,7 +53,7 @@ export class NothingToDo extends Error {
 
 export class Runner {
   /** The command adds its own options to these, and passes the events of its operation to `run`. */
-  readonly options: OperationOptions & WaitForNodesOptions;
+  readonly options: SeededOptions & WaitForNodesOptions;
   /** The cluster as the operation last checked it. */
   checked: Topology | undefined;
   readonly #session: Session;

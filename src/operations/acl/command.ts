@@ -41,13 +41,13 @@ export class AclCommand extends TribCommand {
       refuseFlagsOf('acl sync', syncFlags, given);
       const cluster = await clusterOf(words, { onlyReads: true });
       const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
-      return runner.run(aclDiff({ ...runner.options, seeds: cluster.seeds }));
+      return runner.run(aclDiff({ ...runner.options }));
     }
     const { from, prune, rewrite } = flags;
     if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);
     const cluster = await clusterOf(words, { nodes: [from] });
     const question = 'Do you want to change these users?';
     const runner = new Runner(await this.session(flags, cluster), { output, flags, question });
-    await runner.run(aclSync({ ...runner.options, seeds: cluster.seeds, from, prune, rewrite }));
+    await runner.run(aclSync({ ...runner.options, from, prune, rewrite }));
   }
 }

@@ -46,9 +46,8 @@ export class AddNode extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(AddNode);
     const { newNode, cluster } = await nodesIn(words, flags['master-id']);
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster, { newNodes: [newNode] });
-    const [seed = newNode] = seeds;
+    const [seed = newNode] = cluster.seeds;
     writeHeadline(session, `Adding node ${formatAddress(newNode)} to cluster ${formatAddress(seed)}`);
     // Never asks, as redis-cli: existing data is not touched.
     const runner = new Runner(session, { output, flags });
@@ -57,7 +56,6 @@ export class AddNode extends TribCommand {
         ...runner.options,
         newNode,
         ifNotExists: flags['if-not-exists'],
-        seeds,
         request: (topology) => {
           // Scripts get redis-cli's message about uncovered slots.
           if (session.isTerminal) refuseLoneNode(topology);

@@ -144,7 +144,6 @@ export async function applyPlan(
       `--exec and --restart-timeout only work with the plan of a restart, not of ${plan.operation}.`,
     );
   const means = restartMeansOf(flags);
-  const { seeds } = session.cluster;
   await refuseOtherCluster([{ address: plan.seed }, ...nodesInPlan(plan)], nameOfFile(file), session);
   const runner = new Runner(session, {
     output: await outputOf(plan),
@@ -154,5 +153,5 @@ export async function applyPlan(
   });
   const secret = stepsOf(plan.steps, 'set-config').find(({ value }) => value === undefined);
   const options = { ...runner.options, ...means, secretValue: secret && (await askSecret(secret.name)) };
-  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...options, plan, seeds }))));
+  await runner.run(endingEarlierSyncs(withSlotsLeft(apply({ ...options, plan }))));
 }

@@ -25,12 +25,11 @@ export class Backup extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Backup);
     const { cluster, rest } = await takeCluster(words, /^\d+$/.test(words[0] ?? '') ? 0 : 1);
-    const { seeds } = cluster;
     const [dir, ...others] = rest;
     if (dir === undefined || dir === '' || others.length > 0)
       throw wrongWords('Expected one DIR for the backup.', Backup.usage);
     const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output });
-    await runner.run(backup({ ...runner.options, seeds, dir, partial: flags.partial }));
+    await runner.run(backup({ ...runner.options, dir, partial: flags.partial }));
   }
 }

@@ -64,7 +64,6 @@ export class Call extends TribCommand {
     const { own, words } = splitCall(this.argv, ownFlags);
     const { flags } = await this.read(Call, own);
     const { cluster, rest: command } = await takeCluster(words, 1);
-    const { seeds } = cluster;
     if (command.length === 0) throw wrongWords('Missing COMMAND.', Call.usage);
     const session = await this.session(flags, cluster);
     if (session.mode === 'human' && !session.isTerminal && !session.isQuiet) {
@@ -83,7 +82,7 @@ export class Call extends TribCommand {
     const only = (['masters', 'replicas', 'sentinels'] as const).find((name) => flags[name]) ?? 'all';
     const runner = new Runner(session, { output: { isAllResult: true } });
     await runner.run(
-      call({ ...runner.options, seeds, command, only, master: flags.master, timeoutMs: flags.timeout }),
+      call({ ...runner.options, command, only, master: flags.master, timeoutMs: flags.timeout }),
     );
   }
 }

@@ -28,11 +28,10 @@ export class Check extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Check);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output });
     const searchOwners = flags['search-multiple-owners'];
-    await runner.run(check({ ...runner.options, seeds, searchOwners, judge: session.dialect?.judge }));
+    await runner.run(check({ ...runner.options, searchOwners, judge: session.dialect?.judge }));
     if (runner.checked?.nodes.some(({ refusal }) => refusal === 'denied')) process.exitCode = exitCodes.auth;
   }
 }

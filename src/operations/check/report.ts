@@ -6,7 +6,6 @@ import { writeWarning } from '../../cli/views/marks.ts';
 import { describeMigration, migrationsIn } from '../../cluster/migrations.ts';
 import { inOrder, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
-import type { Address } from '../../protocol/text/addresses.ts';
 import type { Group } from '../../sentinel/group.ts';
 import { IsSentinel } from '../../survey/ask-node.ts';
 import { surveyCluster } from './run.ts';
@@ -22,8 +21,8 @@ export interface Report extends Shown<Topology> {
   readonly group?: Shown<Group>;
 }
 
-export async function showReport(report: Report, seeds: readonly Address[], session: Session): Promise<void> {
-  for await (const event of surveyCluster({ seeds, ...session.connection })) {
+export async function showReport(report: Report, session: Session): Promise<void> {
+  for await (const event of surveyCluster(session.connection)) {
     const show = async <Subject>({ text, data }: Shown<Subject>, subject: Subject): Promise<void> => {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       else if (session.mode === 'json') writeJson(session, data(subject));

@@ -59,7 +59,7 @@ export class ConfigCommand extends TribCommand {
       refuseFlagsOf('config set', setFlags, given);
       const cluster = await clusterOf(words, { onlyReads: true });
       const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
-      return runner.run(configDiff({ ...runner.options, seeds: cluster.seeds, only }));
+      return runner.run(configDiff({ ...runner.options, only }));
     }
     // Before the cluster, whose errors repeat their words.
     if (words.some((word, at) => namesSecret(word) && (words[at + 1] || /[= ]/.test(word))))
@@ -80,7 +80,7 @@ export class ConfigCommand extends TribCommand {
       question,
     });
     const request = { name, value, only, rewrite: flags.rewrite, allowDowntime: flags['allow-downtime'] };
-    await runner.run(configSet({ ...runner.options, seeds: cluster.seeds, ...request }));
+    await runner.run(configSet({ ...runner.options, ...request }));
   }
 }
 

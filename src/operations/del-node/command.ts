@@ -37,7 +37,6 @@ export class DelNode extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(DelNode);
     const { cluster, rest } = await takeCluster(words, 1);
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const given =
       rest.length === 0 && session.canAsk
@@ -47,7 +46,6 @@ export class DelNode extends TribCommand {
     await runner.run(
       delNode({
         ...runner.options,
-        seeds,
         ifExists: flags['if-exists'],
         request: async (topology) => {
           const nodes = nodeChoices(topology, () => true);

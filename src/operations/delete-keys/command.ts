@@ -31,6 +31,6 @@ export class DeleteKeysCommand extends TribCommand {
     const session = await this.session(flags, cluster);
     const request = { ...chosenKeysOf(flags, words), match: flags.match ?? [], keysPerSecond: flags.rate };
     const runner = new Runner(session, { output, flags, question: 'Do you want to delete these keys?' });
-    await runner.run(deleteKeys({ ...runner.options, ...request, seeds: cluster.seeds }));
+    await runner.run(deleteKeys({ ...runner.options, ...request }));
   }
 }

@@ -25,7 +25,6 @@ export class Drain extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Drain);
     const { cluster, rest } = await takeCluster(words, 1);
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const node =
       rest.length === 0 && session.canAsk
@@ -39,7 +38,6 @@ export class Drain extends TribCommand {
     await runner.run(
       drain({
         ...runner.options,
-        seeds,
         request: async (topology) => {
           const masters = nodeChoices(topology, ({ slotCount }) => slotCount > 0);
           const nodeId =

@@ -21,9 +21,8 @@ export class Export extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Export);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
-    for await (const event of exportLayout({ seeds, ...session.connection })) {
+    for await (const event of exportLayout(session.connection)) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       else if (event.type === 'exported')
         session.write(session.mode === 'json' ? asJson(event.layout) : asYaml(event.layout));

@@ -61,7 +61,6 @@ export class Failover extends TribCommand {
       words,
       flags.spread || flags['away-from'] !== undefined ? 0 : 1,
     );
-    const { seeds } = cluster;
     const [replica, ...others] = rest;
     refuseMore(others, usage);
     const awayFrom = flags['away-from'];
@@ -76,7 +75,6 @@ export class Failover extends TribCommand {
     await runner.run(
       failover({
         ...runner.options,
-        seeds,
         ofGroup: () => {
           if (isPlacement)
             throw new TribError(

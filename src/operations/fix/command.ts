@@ -49,13 +49,11 @@ export class Fix extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Fix);
     const cluster = await clusterOf(words);
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output, flags, question: 'Do you want to apply these repairs?' });
     await runner.run(
       fix({
         ...runner.options,
-        seeds,
         searchOwners: flags['search-multiple-owners'],
         withUnreachable: flags['fix-with-unreachable-masters'],
         rollBack: flags['roll-back'],

@@ -53,7 +53,6 @@ export class Import extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, afterFrom } = await this.read(Import);
     const cluster = await clusterOf(words);
-    const { seeds } = cluster;
     if (flags.from === undefined) {
       throw new TribError('usage', 'Missing --from HOST:PORT, the server to import from.');
     }
@@ -71,7 +70,7 @@ export class Import extends TribCommand {
     }
     writeHeadline(
       session,
-      `Importing data from ${formatAddress(source)} to cluster ${formatAddress(seeds[0] ?? source)}`,
+      `Importing data from ${formatAddress(source)} to cluster ${formatAddress(cluster.seeds[0] ?? source)}`,
     );
     const moveOptions = moveOptionsOf({ ...flags, engine: defaultMoveOptions.engine });
     const runner = new Runner(session, { output, flags, question: 'Do you want to import these keys?' });
@@ -79,7 +78,7 @@ export class Import extends TribCommand {
       endingEarlierSyncs(
         importKeys({
           ...runner.options,
-          ...{ seeds, source, fromDb, moveOptions },
+          ...{ source, fromDb, moveOptions },
           fromMaster: flags['from-master'],
           copy: flags.copy,
         }),

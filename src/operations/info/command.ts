@@ -14,7 +14,6 @@ export class Info extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Info);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
-    await showReport(report, seeds, await this.session(flags, cluster));
+    await showReport(report, await this.session(flags, cluster));
   }
 }

@@ -61,6 +61,6 @@ export class Keys extends TribCommand {
       maxLoadPercent,
     };
     const listsNames = !count && !byPrefix && biggest === undefined;
-    await showKeys(keys({ ...session.connection, ...request, seeds: cluster.seeds }), listsNames, session);
+    await showKeys(keys({ ...session.connection, ...request }), listsNames, session);
   }
 }

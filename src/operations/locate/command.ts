@@ -39,11 +39,10 @@ export class Locate extends TribCommand {
       implied === undefined
         ? await takeCluster(words, 1, { onlyReads: true })
         : { cluster: implied, rest: words };
-    const { seeds } = cluster;
     if (keys.length === 0) throw wrongWords('Missing KEY, the key to locate.', Locate.usage);
     const session = await this.session(flags, cluster);
     const locations: KeyLocation[] = [];
-    for await (const event of locate({ seeds, keys, database: flags.database, ...session.connection })) {
+    for await (const event of locate({ keys, database: flags.database, ...session.connection })) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       if (event.type === 'key-located') locations.push(event.location);
     }

@@ -50,9 +50,8 @@ export class Pace extends TribCommand {
     const { flags, words } = await this.read(Pace);
     const change = changeOf(flags);
     const cluster = await clusterOf(words, { onlyReads: change === undefined });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
-    const jobs = await changePace({ seeds, change, ...session.connection });
+    const jobs = await changePace({ change, ...session.connection });
     if (jobs.length === 0 && change !== undefined) {
       throw new TribError('failed', 'No trib is changing this cluster, so there is no pace to set.', {
         hint: `Set the pace when you start a job: ${advice`trib reshard --rate N --max-pause MS`}. Jobs whose ACL user has no access to Pub/Sub channels are not found.`,

@@ -85,7 +85,6 @@ export class Rebalance extends TribCommand {
       words.filter((word) => !isWeight(word)),
       { nodes },
     );
-    const { seeds } = cluster;
     if (flags.measure !== undefined && !isLoadUnit(flags.by)) {
       throw new TribError('usage', '--measure only works with --by cpu or --by network.');
     }
@@ -100,7 +99,6 @@ export class Rebalance extends TribCommand {
     await runner.run(
       rebalance({
         ...runner.options,
-        seeds,
         measureMs,
         request: (topology) =>
           requestOf(

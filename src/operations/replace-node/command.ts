@@ -24,7 +24,6 @@ export class ReplaceNode extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(ReplaceNode);
     const { cluster, rest } = await takeCluster(words, 2);
-    const { seeds } = cluster;
     const [old, ...newWords] = rest;
     if (old === undefined || newWords.length === 0) {
       throw wrongWords('Expected OLD_NODE and NEW_HOST:PORT.', ReplaceNode.usage);
@@ -39,7 +38,6 @@ export class ReplaceNode extends TribCommand {
     await runner.run(
       replaceNode({
         ...runner.options,
-        seeds,
         newNode,
         oldId: () => old,
       }),

@@ -70,7 +70,6 @@ export class Reshard extends TribCommand {
     const cluster = await clusterOf(words, { nodes: [...(flags.from ?? []), flags.to] }).catch((error) =>
       explainStray(error, stray),
     );
-    const { seeds } = cluster;
     const ranges = flags.range?.flatMap(parseRanges);
     const session = await this.session(flags, cluster);
     warnOfStray(stray, session);
@@ -83,7 +82,6 @@ export class Reshard extends TribCommand {
     await runner.run(
       reshard({
         ...runner.options,
-        seeds,
         request: async (topology, idOf) => {
           if (ranges !== undefined) {
             const targetId = flags.to ?? (await askForTarget(topology, asker));

@@ -35,7 +35,6 @@ export class Restart extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Restart);
     const cluster = await clusterOf(words);
-    const { seeds } = cluster;
     if (flags.exec === undefined && !flags['dry-run'])
       throw new TribError('usage', 'Missing --exec COMMAND, the command that restarts a node.', {
         hint: `For example:\n  --exec 'ssh "$TRIB_NODE_HOST" sudo systemctl restart "redis@$TRIB_NODE_PORT"'`,
@@ -46,6 +45,6 @@ export class Restart extends TribCommand {
       flags,
       question: 'Do you want to restart these nodes?',
     });
-    await runner.run(restart({ ...runner.options, ...means, seeds, allowDowntime: flags['allow-downtime'] }));
+    await runner.run(restart({ ...runner.options, ...means, allowDowntime: flags['allow-downtime'] }));
   }
 }

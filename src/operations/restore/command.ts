@@ -47,7 +47,6 @@ export class Restore extends TribCommand {
       throw new TribError('usage', 'Expected DIR and HOST:PORT.', { hint: usage });
     }
     const cluster = await clusterIn(nodes);
-    const { seeds } = cluster;
     const selection = selectionOf(flags);
     const session = await this.session(flags, cluster);
     warnOfStrayPattern(nodes, afterPatterns, session);
@@ -59,7 +58,7 @@ export class Restore extends TribCommand {
       partial: flags.partial,
     };
     const runner = new Runner(session, { output, flags, question: 'Do you want to restore these keys?' });
-    await runner.run(restore({ ...runner.options, ...request, seeds }));
+    await runner.run(restore({ ...runner.options, ...request }));
   }
 }
 

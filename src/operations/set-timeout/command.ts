@@ -28,10 +28,9 @@ export class SetTimeout extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(SetTimeout);
     const { cluster, rest } = await takeCluster(words, 1);
-    const { seeds } = cluster;
     const timeoutMs = timeoutOf(onlyWord(rest, 'Missing MS, the timeout in milliseconds.', SetTimeout.usage));
     const runner = new Runner(await this.session(flags, cluster), { output, flags });
-    await runner.run(setTimeoutOfNodes({ ...runner.options, seeds, timeoutMs }));
+    await runner.run(setTimeoutOfNodes({ ...runner.options, timeoutMs }));
   }
 }
 

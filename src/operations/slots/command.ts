@@ -34,13 +34,12 @@ export class Slots extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Slots);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
-    if (!flags.heat) return showReport(report, seeds, session);
+    if (!flags.heat) return showReport(report, session);
 
     const { measure = 5 } = flags;
     if (session.isTerminal) session.writeError(`Measuring the load of each slot for ${measure} s...\n`);
-    const heat = await slotHeat({ seeds, ...session.connection }, measure * 1000);
+    const heat = await slotHeat(session.connection, measure * 1000);
     if (session.mode === 'human') session.write(lines(heatLines(heat, session.paint)));
     else if (session.mode === 'json') writeJson(session, heatData(heat));
     else writeJson(session, { v: EVENTS_VERSION, type: 'load-measured', ...heatData(heat) });

@@ -78,7 +78,6 @@ export class Sync extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, afterFrom, afterPatterns } = await this.read(Sync);
     const cluster = flags.release ? noCluster : await clusterOf(words);
-    const { seeds } = cluster;
     const source = await sourceOf(flags);
     const given = { source: source.seeds, fromMaster: flags['from-master'] };
     const session = await this.session(flags, cluster, { source });
@@ -92,7 +91,7 @@ export class Sync extends TribCommand {
     const runner = new Runner(session, flags.release ? { output } : { output, flags, question });
     if (flags.release) return runner.run(releaseSource({ ...runner.options, ...given, stateDir }));
     const request = {
-      ...{ ...given, ...scopeOf(flags), seeds },
+      ...{ ...given, ...scopeOf(flags) },
       until: flags.cutover ? 'cutover' : flags.once ? 'caught-up' : 'stopped',
       replaceTarget: flags['replace-target'],
       keysPerSecond: flags.rate,

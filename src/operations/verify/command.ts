@@ -47,13 +47,11 @@ export class Verify extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, afterFrom, afterPatterns } = await this.read(Verify);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const { from = '' } = flags;
     const isFolder = from !== '' && (existsSync(from) || !(/:|^\d{1,5}$/.test(from) || isProfileName(from)));
     const source = isFolder ? undefined : await sourceOf(flags);
     if (flags.partial && !isFolder) throw new TribError('usage', '--partial needs a backup in --from.');
     const request = {
-      seeds,
       source: source?.seeds ?? { dir: from },
       partial: flags.partial,
       fromMaster: flags['from-master'],

@@ -45,9 +45,8 @@ export class Wait extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Wait);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const runner = new Runner(session, { output });
-    await runner.run(wait({ ...runner.options, seeds, for: flags.for, timeoutMs: flags.timeout }));
+    await runner.run(wait({ ...runner.options, for: flags.for, timeoutMs: flags.timeout }));
   }
 }

@@ -39,7 +39,6 @@ export class Watch extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Watch);
     const cluster = await clusterOf(words, { onlyReads: true });
-    const { seeds } = cluster;
     const session = await this.session(flags, cluster);
     const end = new AbortController();
     const stopListening = onSignals((name) => {
@@ -49,7 +48,6 @@ export class Watch extends TribCommand {
     const canDraw = session.isTerminal && process.env['TERM'] !== 'dumb';
     const isOnce = flags.once || (session.mode === 'human' && !canDraw);
     const watched = watch({
-      seeds,
       ...session.connection,
       signal: end.signal,
       checksFirst: isOnce,
