@@ -145,14 +145,8 @@ export class Journal {
   #files(): string[] {
     const { dir } = this;
     if (dir === undefined) return [];
-    try {
-      return readdirSync(dir)
-        .filter((name) => name.endsWith('.json'))
-        .map((name) => join(dir, name));
-    } catch (error) {
-      expectSystemError(error);
-      return [];
-    }
+    const names = unlessSystemError(() => readdirSync(dir)) ?? [];
+    return names.filter((name) => name.endsWith('.json')).map((name) => join(dir, name));
   }
 }
 

@@ -59,7 +59,7 @@ export const defaultClientOptions: ClientOptions = {
 export interface RequestOptions {
   /** The command has the same effect if it is executed twice, so it is repeated after a lost connection. */
   readonly repeatable?: boolean;
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** How long the node may load or be busy, within the deadline of the operation. Default: `timeoutMs`, if given. */
   readonly waitMs?: number | undefined;
 }

@@ -14,8 +14,8 @@ import { followInPlan, type Succession, successionsIn } from '../plan/follow-fai
 import { type NodeRef, nameOfRef, type Plan, type Shard, type Step } from '../plan/plan.ts';
 import { shardsIn } from '../plan/shards.ts';
 import { mastersIn } from '../plan/steps/kinds.ts';
-import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
-import { clusterNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
+import { fetchNodes, isMaster, ownLineOf } from '../survey/cluster-nodes.ts';
 import { survey } from '../survey/survey.ts';
 import { surveyAfterElections } from './elections.ts';
 
@@ -132,9 +132,8 @@ export class MasterTracker implements Failovers {
   }
 
   /** Empty if the node does not answer. */
-  async #fetchNodes(node: NodeRef): Promise<NodeLine[]> {
-    const asking = this.#pool.at(node).call(clusterNodes, { timeoutMs: answerTimeoutMs });
-    return parseNodes(String(await asking.catch(ifFailed(''))));
+  #fetchNodes(node: NodeRef): Promise<NodeLine[]> {
+    return fetchNodes(this.#pool.at(node), { timeoutMs: answerTimeoutMs }).catch(ifFailed([]));
   }
 
   #report({ former, master }: Succession, { emit }: StepContext): void {

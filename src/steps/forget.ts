@@ -12,9 +12,9 @@ import { TribError } from '../core/errors.ts';
 import type { NodeRef } from '../plan/plan.ts';
 import type { Forget } from '../plan/steps/forget.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
-import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
+import type { NodeLine } from '../protocol/text/nodes.ts';
 import { isOwnMaster, isUnknownNode } from '../protocol/text/server-replies.ts';
-import { clusterNodes } from '../survey/cluster-nodes.ts';
+import { fetchNodes } from '../survey/cluster-nodes.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
@@ -65,8 +65,8 @@ function nodesIn(answers: readonly Answer[]): NodeRef[] {
 }
 
 async function ask(node: NodeRef, { pool }: StepContext): Promise<Answer> {
-  const asking = pool.at(node).callOrFail(clusterNodes, { repeatable: true, timeoutMs: replyTimeoutMs });
-  return { node, lines: await asking.then((reply) => parseNodes(String(reply)), ifSilent(undefined)) };
+  const asking = fetchNodes(pool.at(node), { repeatable: true, timeoutMs: replyTimeoutMs });
+  return { node, lines: await asking.catch(ifSilent(undefined)) };
 }
 
 function reportUnreachable(

@@ -110,8 +110,7 @@ async function askWaiting(
   asked: readonly Command[],
   { timeoutMs, waitMs = timeoutMs }: AskOptions,
 ): Promise<Reply[]> {
-  const bound = timeoutMs === undefined ? {} : { timeoutMs };
-  const ask = (forMs?: number) => client.pipeline(asked, { repeatable: true, ...bound, waitMs: forMs });
+  const ask = (forMs?: number) => client.pipeline(asked, { repeatable: true, timeoutMs, waitMs: forMs });
   const answers = await ask(Math.min(waitMs ?? replicaWaitMs, replicaWaitMs));
   if (!answers.some(isWaitedFor) || (waitMs !== undefined && waitMs <= replicaWaitMs)) return answers;
   return client.id === '' && /^role:slave/m.test(answers.join('\n')) ? answers : ask(waitMs);

@@ -1,12 +1,17 @@
 /** Queries CLUSTER NODES of one node. */
-import type { NodeClient } from '../client/node-client.ts';
+
+import type { NodeClient, RequestOptions } from '../client/node-client.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';
 
 export const clusterNodes = ['CLUSTER', 'NODES'] as const;
 
-/** `waitMs`: as for a request. Throws a TribError. */
-export async function fetchNodes(client: NodeClient, waitMs?: number): Promise<NodeLine[]> {
-  return parseNodes(String(await client.callOrFail(clusterNodes, { repeatable: true, waitMs })));
+/** Throws a TribError. */
+export async function fetchNodes(
+  client: NodeClient,
+  options: RequestOptions = { repeatable: true },
+): Promise<NodeLine[]> {
+  return parseNodes(String(await client.callOrFail(clusterNodes, options)));
 }
 
 /** The line of the queried node. */
@@ -21,4 +26,10 @@ export async function fetchOwnNode(client: NodeClient): Promise<NodeLine | undef
 
 export function isMaster(line: NodeLine | undefined): line is NodeLine {
   return line?.flags.includes('master') === true && !line.flags.includes('handshake');
+}
+
+/** True if the lines assign all these slots to the node. */
+export function ownsAll(lines: readonly NodeLine[], nodeId: string, slots: Iterable<number>): boolean {
+  const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
+  return [...slots].every((slot) => owned.has(slot));
 }

@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { type Command, NotNow, type Reply, ReplyError } from '../../client/command.ts';
-import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
+import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { hasAddress } from '../../cluster/topology.ts';
@@ -100,19 +100,15 @@ async function nodesToCall(
     .filter(isWanted)
     .map((one) => ({
       address: one.address,
-      find: () => findListedServer(pool, group, one, boundOf(timeoutMs)),
+      find: () => findListedServer(pool, group, one, { timeoutMs }),
     }));
-}
-
-function boundOf(timeoutMs: number | undefined): RequestOptions {
-  return timeoutMs === undefined ? {} : { timeoutMs };
 }
 
 async function ask(pool: ClientPool, callee: Callee, { command, timeoutMs }: CallOptions): Promise<Replied> {
   const { address } = callee;
   if (!hasAddress(callee)) return failed(address, 'Its address is unknown.');
   const send = async (client: NodeClient): Promise<Reply> =>
-    (await client.pipeline([command], boundOf(timeoutMs)))[0] ?? null;
+    (await client.pipeline([command], { timeoutMs }))[0] ?? null;
   const sendProven = async (): Promise<Reply> => send(pool.at(await callee.find()));
   try {
     let reply = await sendProven().catch((error: unknown) => {

@@ -1,7 +1,7 @@
 /** Finds out, for `trib del-node --if-exists`, whether a name that matches no member means that the node has left. */
 
 import { isIP } from 'node:net';
-import { isTemporary } from '../../client/command.ts';
+import { ifExpected, isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { seedsOf } from '../../cluster/remedy.ts';
 import { hasAddress, type NodeView, nodeById, type Topology } from '../../cluster/topology.ts';
@@ -23,7 +23,7 @@ export async function findForgotten(
     throw new TribError('usage', `"${word}" is only a port. Give a node ID or host:port.`);
   if (/^[0-9a-f]{1,40}$/i.test(word)) return undefined;
   const address = /^[\w.-]+$/.test(word) ? undefined : parseAddress(word);
-  const view = address && (await findNodeAt(pool, address).catch(ignoreSilence));
+  const view = address && (await findNodeAt(pool, address).catch(ifExpected(isTemporary, undefined)));
   if (view?.lines.some(({ id }) => nodeById(topology, id) !== undefined)) return view;
   const isName = isIP(address?.host ?? word) === 0;
   const candidates = topology.nodes
@@ -37,9 +37,4 @@ export async function findForgotten(
       ...candidates.map(({ id }) => advice`trib del-node ${seed} ${id} --if-exists`),
     ].join('\n  '),
   });
-}
-
-function ignoreSilence(error: unknown): undefined {
-  if (isTemporary(error)) return undefined;
-  throw error;
 }

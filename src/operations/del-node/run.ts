@@ -12,22 +12,21 @@ import {
 } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { type TribEvent, unchanged, warning } from '../../context/events.ts';
-import type { OperationOptions } from '../../context/options.ts';
+import type { SeededOptions } from '../../context/options.ts';
 import { TribError } from '../../core/errors.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { inTurn } from '../../engine/take-turns.ts';
 import { withContext } from '../../engine/with-context.ts';
-import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { formatAddress } from '../../protocol/text/addresses.ts';
 import { measureRoom } from '../../survey/measure-room.ts';
 import { nodeNamed, nodesNamed, withNamedNode } from '../../survey/named-node.ts';
 import { survey } from '../../survey/survey.ts';
 import { findForgotten } from './forgotten.ts';
 import { type DelNodeRequest, planDelNode } from './plan.ts';
 
-export interface DelNodeOptions extends OperationOptions {
-  /** Nodes of the cluster, tried in order; may include the leaving node. */
-  readonly seeds: readonly Address[];
+/** The seeds may include the leaving node. */
+export interface DelNodeOptions extends SeededOptions {
   readonly request: (topology: Topology) => DelNodeRequest | Promise<DelNodeRequest>;
   /** Succeed if the node has left already, and finish removing it if needed. */
   readonly ifExists?: boolean | undefined;

@@ -2,12 +2,12 @@
 import { inOrder, slotOwners, type Topology } from '../../cluster/topology.ts';
 import { TribError } from '../../core/errors.ts';
 import { refuseTransfers } from '../../plan/obstacles.ts';
-import { type MoveOptions, PLAN_VERSION, type ReshardPlan } from '../../plan/plan.ts';
+import type { MoveOptions, ReshardPlan } from '../../plan/plan.ts';
 import { moveStep } from '../../plan/steps/move-slots.ts';
 import { agreementOf } from '../../plan/steps/waits.ts';
 import { SLOT_COUNT } from '../../protocol/slots/key-slot.ts';
 import { formatRange, isSlot, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { masterWith } from './plan.ts';
+import { masterWith, reshardPlan } from './plan.ts';
 
 export interface RangeRequest {
   /** They may overlap, and include slots that the target owns already. */
@@ -45,12 +45,6 @@ export function planRange(topology: Topology, { ranges, targetId, options }: Ran
     .filter(({ slots }) => slots.length > 0);
   refuseTransfers(topology, transfers, [target], 'resharding');
   const wait = agreementOf(topology, { roles: false });
-  return {
-    version: PLAN_VERSION,
-    operation: 'reshard',
-    seed: topology.seed,
-    slots: moving.length,
-    options,
-    steps: transfers.length === 0 ? [] : [...transfers.map(moveStep), wait],
-  };
+  const steps = transfers.length === 0 ? [] : [...transfers.map(moveStep), wait];
+  return reshardPlan(topology, { slots: moving.length, options }, steps);
 }

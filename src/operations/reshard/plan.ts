@@ -43,14 +43,15 @@ export function planReshard(topology: Topology, request: ReshardRequest): Reshar
     );
   }
   steps.push(agreementOf(topology, { roles: false }));
-  return {
-    version: PLAN_VERSION,
-    operation: 'reshard',
-    seed: topology.seed,
-    slots: request.slots,
-    options: request.options,
-    steps,
-  };
+  return reshardPlan(topology, request, steps);
+}
+
+export function reshardPlan(
+  { seed }: Topology,
+  { slots, options }: Pick<ReshardRequest, 'slots' | 'options'>,
+  steps: readonly Step[],
+): ReshardPlan {
+  return { version: PLAN_VERSION, operation: 'reshard', seed, slots, options, steps };
 }
 
 function endsOf(

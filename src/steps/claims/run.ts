@@ -17,7 +17,7 @@ import { formatAddress } from '../../protocol/text/addresses.ts';
 import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, fetchOwnNode, isMaster, ownLineOf } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, fetchOwnNode, isMaster, ownLineOf, ownsAll } from '../../survey/cluster-nodes.ts';
 import { sendAll, setSlots } from '../../transfer/slot-commands.ts';
 
 /**
@@ -86,12 +86,9 @@ async function untilClaimed(
       `${formatAddress(client.address)} does not accept that slots belong to ${formatAddress(owner.address)}.`,
       { hint: `All nodes must reach each other. To find broken links, use ${advice`trib check`}.` },
     );
-  await waitFor(context, giveUp, async () => {
-    const known = SlotSet.fromRanges(
-      (await fetchNodes(client)).find(({ id }) => id === owner.id)?.slots ?? [],
-    );
-    return slots.every((slot) => known.has(slot)) ? undefined : 'unknown';
-  });
+  await waitFor(context, giveUp, async () =>
+    ownsAll(await fetchNodes(client), owner.id, slots) ? undefined : 'unknown',
+  );
 }
 
 /**

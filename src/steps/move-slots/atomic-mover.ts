@@ -13,7 +13,6 @@ import { type Attempt, poll } from '../../core/poll.ts';
 import { type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { parseInfo } from '../../protocol/text/info.ts';
-import type { NodeLine } from '../../protocol/text/nodes.ts';
 import { isPermanentRefusal, migrationLists } from '../../protocol/text/server-replies.ts';
 import {
   isUnderWay,
@@ -21,7 +20,7 @@ import {
   parseMigrations,
   type SlotMigration,
 } from '../../protocol/text/slot-migrations.ts';
-import { fetchNodes } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
   bufferOverruns,
@@ -254,7 +253,7 @@ export class AtomicMover {
   /** True if the target reports that it owns the slots. */
   async #isOwned(slots: readonly SlotRange[]): Promise<boolean> {
     const { target, step } = this.#ends;
-    return ownsAll(step.target.id, slots, await fetchNodes(target));
+    return ownsAll(await fetchNodes(target), step.target.id, SlotSet.fromRanges(slots));
   }
 
   /** Waits until both nodes report the target as owner of the slots. */
@@ -263,7 +262,9 @@ export class AtomicMover {
     const giveUp = (reason: string) => migrationFailure(this.#ends, slots, reason);
     await waitFor(uninterruptible(this.#context), giveUp, async () => {
       const views = await Promise.all([fetchNodes(target), unlessLoading(fetchNodes(source))]);
-      const lacks = views.findIndex((lines) => lines !== undefined && !ownsAll(step.target.id, slots, lines));
+      const lacks = views.findIndex(
+        (lines) => lines && !ownsAll(lines, step.target.id, SlotSet.fromRanges(slots)),
+      );
       if (lacks < 0) return undefined;
       const { address } = lacks === 0 ? target : source;
       return `${formatAddress(address)} does not list the target as their owner`;
@@ -273,12 +274,6 @@ export class AtomicMover {
 
 function pauseAfter(elapsedMs: number): number {
   return Math.min(Math.max(shortestPauseMs, elapsedMs * lateShare), longestPauseMs);
-}
-
-/** True if the lines of CLUSTER NODES assign all slots to the node. */
-function ownsAll(nodeId: string, slots: readonly SlotRange[], lines: readonly NodeLine[]): boolean {
-  const owned = SlotSet.fromRanges(lines.find(({ id }) => id === nodeId)?.slots ?? []);
-  return [...SlotSet.fromRanges(slots)].every((slot) => owned.has(slot));
 }
 
 /** Undefined if the node is loading: a source that gave away its last slot loads the data of the target. */

@@ -35,7 +35,7 @@ import {
   replicatesSetSlot,
   versionOf,
 } from '../../protocol/text/server-replies.ts';
-import { fetchNodes, isMaster } from '../../survey/cluster-nodes.ts';
+import { fetchNodes, isMaster, ownsAll } from '../../survey/cluster-nodes.ts';
 import {
   lacksReplicas,
   refuseAny,
@@ -135,11 +135,10 @@ export async function learnsOwner(
 ): Promise<boolean> {
   const knowsOwner = async (): Promise<boolean | 'no answer'> => {
     // The node may be unreachable, or loading data as a new replica.
-    const lines = await fetchNodes(node, 0).catch(ifFailed(undefined));
+    const lines = await fetchNodes(node, { repeatable: true, waitMs: 0 }).catch(ifFailed(undefined));
     if (lines === undefined) return 'no answer';
     const owner = lines.find(({ id }) => id === step.target.id);
-    const known = SlotSet.fromRanges(owner?.slots ?? []);
-    return (owner?.configEpoch ?? 0) >= configEpoch && slots.every((slot) => known.has(slot));
+    return (owner?.configEpoch ?? 0) >= configEpoch && ownsAll(lines, step.target.id, slots);
   };
   const polling = { clock, timeoutMs: busTimeoutMs, pauseMs: growing(1, busTimeoutMs) };
   return (await poll(knowsOwner, polling)) === true;
