@@ -10,7 +10,7 @@ import * as v from 'valibot';
 import type { Topology } from '../cluster/topology.ts';
 import { systemClock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
-import { expectSystemError } from '../core/expected-errors.ts';
+import { expectSystemError, unlessSystemError } from '../core/expected-errors.ts';
 import { reasonOf } from '../core/file-errors.ts';
 import { makeFolder } from '../core/make-folder.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';

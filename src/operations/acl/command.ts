@@ -41,7 +41,7 @@ export class AclCommand extends TribCommand {
       refuseFlagsOf('acl sync', syncFlags, given);
       const cluster = await clusterOf(words, { onlyReads: true });
       const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
-      return runner.run(aclDiff({ ...runner.options }));
+      return runner.run(aclDiff(runner.options));
     }
     const { from, prune, rewrite } = flags;
     if (!from) throw wrongWords('Missing --from NODE, the node whose users are right.', AclCommand.usage);

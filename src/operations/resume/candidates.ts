@@ -95,7 +95,7 @@ export async function jobsBeside(
   if (first?.left === undefined) return [];
   const { cluster, connection } = await accessFor(first.plan);
   const seeds = cluster.seeds.length > 0 ? cluster.seeds : addressesIn(first.plan);
-  return changePace({ seeds, ...connection }).catch(ifFailed([]));
+  return changePace({ ...connection, seeds }).catch(ifFailed([]));
 }
 
 export function changesPassword({ steps }: Plan): boolean {
@@ -107,7 +107,7 @@ function addressesIn(plan: Plan): Address[] {
 }
 
 async function topologyOf(seeds: readonly Address[], { connection }: Access): Promise<Topology | undefined> {
-  for await (const event of surveyCluster({ seeds, ...connection })) {
+  for await (const event of surveyCluster({ ...connection, seeds })) {
     if (event.type === 'surveyed') return event.topology;
   }
   return undefined;

@@ -7,8 +7,8 @@
  */
 
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface ActivateMasters {
   readonly kind: 'activate-masters';
@@ -26,13 +26,12 @@ export const activateMastersKind: StepKind<ActivateMasters> = {
   describe: ({ masters }) =>
     `make ${masters.map(({ node }) => nameOfRef(node)).join(', ')} replicate the owners of their slots and take over (CLIENT PAUSE, CLUSTER FAILOVER TAKEOVER), so that they serve clients at once`,
   needs: ({ masters }) => masters.flatMap(({ node, through }) => [node, through]),
-  whyNot: () => [],
   rights: ({ masters }) =>
     masters.flatMap(({ node, through }) => [
       ...on([node, through], 'cluster|replicate'),
       ...on([node], 'cluster|failover'),
     ]),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };

@@ -3,8 +3,8 @@
 import { failedMigrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { idsOf, type NodeRef, nameOfRef, notShown, on, refTo, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { idsOf, type NodeRef, nameOfRef, on, refTo, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface CancelMigration {
   readonly kind: 'cancel-migration';
@@ -30,9 +30,8 @@ export const cancelMigrationKind: StepKind<CancelMigration> = {
   describe: ({ nodes, slots }) =>
     `cancel the failed migration of slots ${formatRanges(slots, ',')} on ${nodes.map(nameOfRef).join(' and ')}`,
   needs: ({ nodes }) => nodes,
-  whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|migration'),
   changes: ({ nodes }) => idsOf(nodes),
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };

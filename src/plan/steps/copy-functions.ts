@@ -2,8 +2,8 @@
 
 import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface CopyFunctions {
   readonly kind: 'copy-functions';
@@ -16,10 +16,9 @@ export const copyFunctionsKind: StepKind<CopyFunctions> = {
   describe: ({ source, target }) =>
     `copy functions, if any, from ${nameOfRef(source)} to ${nameOfRef(target)}`,
   needs: ({ source, target }) => [source, target],
-  whyNot: () => [],
   rights: none,
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   follow: (step, masterNow) => ({ ...step, source: masterNow(step.source) }),
 };
@@ -46,10 +45,9 @@ export const copyLibrariesKind: StepKind<CopyLibraries> = {
   describe: ({ source, target, libraries }) =>
     `copy the functions of ${libraries.join(', ')} from ${formatAddress(source)} to ${nameOfRef(target)}`,
   needs: ({ target }) => [target],
-  whyNot: () => [],
   rights: ({ target }) => on([target], 'function|load'),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   isAuxiliary: true,
   follow: (step, masterNow) => ({ ...step, target: masterNow(step.target) }),

@@ -2,8 +2,8 @@
 
 import * as v from 'valibot';
 import { listOf } from '../../core/counted.ts';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface UserChanges {
   readonly node: NodeRef;
@@ -54,10 +54,9 @@ export const copyUsersKind: StepKind<CopyUsers> = {
   }),
   describe: ({ source }) => `copy the ACL users of ${nameOfRef(source)} to the other nodes`,
   needs: ({ targets }) => targets.map(({ node }) => node),
-  whyNot: none,
   rights: ({ targets }) => targets.flatMap((target) => on([target.node], ...commandsFor(target))),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   runs: 'alone',
 };

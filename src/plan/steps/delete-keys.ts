@@ -1,11 +1,13 @@
 /** Plans the step that deletes the keys which pass a filter. */
+
 import * as v from 'valibot';
 import { nodeById, slotHolders } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';
 import { counted } from '../../core/counted.ts';
 import { describeFilter, type KeyFilter } from '../../core/key-filter.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';
-import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
+import { leavesNoTrace } from './traits.ts';
 
 export interface DeleteKeys {
   readonly kind: 'delete-keys';
@@ -50,14 +52,13 @@ export const deleteKeysKind: StepKind<DeleteKeys> = {
     const answering = nodes.filter(({ id }) => nodeById(topology, id)?.view !== undefined);
     return answering.length > 0 ? answering : nodes;
   },
-  whyNot: () => [],
   rights: ({ filter: { type, noTtl } }, topology) =>
     on(slotHolders(topology), 'scan', 'unlink', ...(type ? ['type'] : []), ...(noTtl ? ['pttl'] : [])),
   routes: none,
   changes: none,
   discards: none,
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   runs: 'alone',
   pacing: 'unlink',
 };

@@ -4,7 +4,8 @@ import * as v from 'valibot';
 import { slotHolders } from '../../cluster/topology.ts';
 import { counted } from '../../core/counted.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
+import { type NodeRef, none, type StepKind } from './step-kind.ts';
+import { leavesNoTrace } from './traits.ts';
 
 export interface ImportKeys {
   readonly kind: 'import-keys';
@@ -56,7 +57,6 @@ export const importKeysKind: StepKind<ImportKeys> = {
     return `${copy ? 'copy' : 'move'} ${counted(keys, 'key')}${place} from ${formatAddress(source)} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,
-  whyNot: () => [],
   rights: none,
   routes: ({ source, sourceId }, topology) =>
     slotHolders(topology).map((target) => ({
@@ -67,7 +67,7 @@ export const importKeysKind: StepKind<ImportKeys> = {
   changes: none,
   discards: none,
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   runs: 'together',
   pacing: 'migrate',
 };

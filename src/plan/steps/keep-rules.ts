@@ -7,8 +7,8 @@ import * as v from 'valibot';
 import { counted } from '../../core/counted.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';
 import type { Entries } from '../field-schemas.ts';
-import { type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, none, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface KeepRules {
   readonly kind: 'keep-rules';
@@ -36,11 +36,10 @@ export const keepRulesKind: StepKind<KeepRules> = {
   describe: ({ rules }) =>
     `check ${counted(rules.length, 'compaction rule')} of time series, and create missing ones`,
   needs: ({ masters }) => masters,
-  whyNot: () => [],
   // The preflight adds them for the routes that lose rules.
   rights: none,
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   runs: 'alone',
   follow: (step, masterNow) => ({ ...step, masters: step.masters.map(masterNow) }),

@@ -1,7 +1,7 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
 
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 import { onlyWaits } from './waits.ts';
 
 /** Connects every node with every other. */
@@ -19,12 +19,11 @@ export const meetKind: StepKind<Meet> = {
   schema: ({ nodes }) => ({ nodes }),
   describe: ({ nodes }) => `connect ${nodes.map(nameOfRef).join(', ')} to each other`,
   needs: ({ nodes }) => nodes,
-  whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
   changes: none,
   discards: () => [{ by: 'meeting', reconnects: false }],
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...carriesNoKeys,
 };
 

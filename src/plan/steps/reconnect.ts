@@ -1,8 +1,8 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
 
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 export interface Reconnect {
   readonly kind: 'reconnect';
@@ -17,11 +17,10 @@ export const reconnectKind: StepKind<Reconnect> = {
   describe: ({ nodes, forgotten }) =>
     `reconnect ${nodes.map(nameOfRef).join(', ')}${forgotten ? '' : ' at their new addresses'}, masters first, and wait until all are connected`,
   needs: ({ nodes }) => nodes,
-  whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'cluster|meet'),
   changes: none,
   discards: () => [{ by: 'meeting', reconnects: true }],
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...carriesNoKeys,
 };

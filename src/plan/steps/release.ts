@@ -1,7 +1,7 @@
 /** Plans the step that turns a replica into a master without slots. */
 
-import { type NodeRef, nameOfRef, notShown, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 /** The replica discards its data, which its master keeps. */
 export interface Release {
@@ -15,11 +15,10 @@ export const releaseKind: StepKind<Release> = {
   schema: ({ node, nodes }) => ({ node, members: nodes }),
   describe: ({ node }) => `make the replica ${nameOfRef(node)} a master without slots`,
   needs: ({ node }) => [node],
-  whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|reset', 'cluster|meet'),
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
   predict: ({ node }, roles) => roles.setMaster(node.id, undefined),
-  isDone: notShown,
+  ...leavesNoTrace,
   ...carriesNoKeys,
 };

@@ -3,8 +3,8 @@
  * cluster-replica-no-failover.
  */
 
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface ReplicaFailover {
   readonly kind: 'replica-failover';
@@ -23,9 +23,8 @@ export const replicaFailoverKind: StepKind<ReplicaFailover> = {
   },
   // The rest of the plan can continue without a node that has left the cluster.
   needs: () => [],
-  whyNot: () => [],
   rights: ({ nodes }) => on(nodes, 'config|set'),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };

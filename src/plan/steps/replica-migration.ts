@@ -4,8 +4,8 @@
  */
 
 import * as v from 'valibot';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 export interface ReplicaMigration {
   readonly kind: 'replica-migration';
@@ -27,12 +27,11 @@ export const replicaMigrationKind: StepKind<ReplicaMigration> = {
     return `set ${setting} to no temporarily, so that it ${effect}`;
   },
   needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),
-  whyNot: () => [],
   rights: ({ node }) => on([node], 'config|set'),
   changes: none,
   discards: none,
   predict: ({ node }, roles) => roles.pin(node.id),
-  isDone: notShown,
+  ...leavesNoTrace,
   ...carriesNoKeys,
   follow: (step, masterNow) =>
     step.emptiedId === undefined ? { ...step, node: masterNow(step.node) } : step,

@@ -1,7 +1,7 @@
 /** Plans the step that resets a node which has left the cluster. */
 
-import { isBlank, type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { carriesNoKeys } from './traits.ts';
+import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 
 export interface Reset {
   readonly kind: 'reset';
@@ -13,11 +13,10 @@ export const resetKind: StepKind<Reset> = {
   describe: ({ node }) => `make ${nameOfRef(node)} forget the cluster (CLUSTER RESET SOFT)`,
   // The cluster no longer lists the node, so a survey cannot show whether it answers.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
-  whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|reset'),
   changes: ({ node }) => [node.id],
   discards: ({ node }) => [{ by: 'overwriting', id: node.id }],
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...carriesNoKeys,
 };

@@ -13,8 +13,8 @@ import {
 import type { AuxData } from '../../protocol/modules/aux-data.ts';
 import type { SlotRange } from '../../protocol/slots/slot-set.ts';
 import type { Entries, Fields } from '../field-schemas.ts';
-import { type NodeRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 /** A verified RDB file. */
 export interface VerifiedFile {
@@ -70,14 +70,13 @@ export const restoreFilesKind: StepKind<RestoreFiles> = {
     return `restore ${keys} ${describeSelection(normalSelection(selection))} ${place} ${counted(files.length, 'file')} to ${counted(masters.length, 'master')}`;
   },
   needs: ({ masters }) => masters,
-  whyNot: () => [],
   rights: none,
   routes: (_, topology) =>
     slotHolders(topology).map((target) => ({ way: 'restore', source: undefined, target })),
   changes: none,
   discards: none,
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   runs: 'together',
   pacing: 'restore',
 };
@@ -87,10 +86,9 @@ export const loadFunctionsKind: StepKind<LoadFunctions> = {
   describe: ({ libraries, masters }) =>
     `load the functions of ${libraries.join(', ')} into ${counted(masters.length, 'master')}`,
   needs: ({ masters }) => masters,
-  whyNot: () => [],
   rights: ({ masters }) => on(masters, 'function|load'),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };
 

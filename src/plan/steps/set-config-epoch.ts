@@ -1,7 +1,7 @@
 /** Plans the step that gives a new node a unique config epoch. */
 
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface SetConfigEpoch {
   readonly kind: 'set-config-epoch';
@@ -13,9 +13,8 @@ export const setConfigEpochKind: StepKind<SetConfigEpoch> = {
   schema: ({ node, count }) => ({ node, epoch: count }),
   describe: ({ node, epoch }) => `set the config epoch of ${nameOfRef(node)} to ${epoch}`,
   needs: ({ node }) => [node],
-  whyNot: () => [],
   rights: ({ node }) => on([node], 'cluster|set-config-epoch'),
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };

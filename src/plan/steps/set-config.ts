@@ -2,8 +2,8 @@
 
 import * as v from 'valibot';
 import { groupBy } from '../../core/collections.ts';
-import { type NodeRef, nameOfRef, none, notShown, on, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface SetConfig {
   readonly kind: 'set-config';
@@ -41,11 +41,10 @@ export const setConfigKind: StepKind<SetConfig> = {
     return `set ${name} to ${shownValue(value)} on ${groups.join(' and ')}${follower}${rewrite ? ', and save it' : ''}`;
   },
   needs: nodesOf,
-  whyNot: none,
   rights: (step) => on(nodesOf(step), 'config|set', ...(step.rewrite ? ['config|rewrite'] : [])),
   // No claim: a running move may need a larger maxmemory or buffer.
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   runs: 'alone',
 };

@@ -1,7 +1,7 @@
 /** Plans the step that sets the node timeout of one node. */
 
-import { isBlank, type NodeRef, nameOfRef, none, notShown, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { isBlank, type NodeRef, nameOfRef, none, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 export interface SetNodeTimeout {
   readonly kind: 'set-node-timeout';
@@ -14,10 +14,9 @@ export const setNodeTimeoutKind: StepKind<SetNodeTimeout> = {
   describe: ({ node, timeoutMs }) => `set cluster-node-timeout of ${nameOfRef(node)} to ${timeoutMs}`,
   // An unreachable node does not prevent the change on the others; it is reported at the end.
   needs: ({ node }, topology) => (isBlank(topology) ? [node] : []),
-  whyNot: () => [],
   // A node that refuses is reported, and does not prevent the change on the others.
   rights: none,
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
 };

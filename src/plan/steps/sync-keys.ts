@@ -11,7 +11,8 @@ import {
   savedSelectionFields,
 } from '../../core/selection.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
-import { idsOf, type NodeRef, none, notShown, type StepKind } from './step-kind.ts';
+import { idsOf, type NodeRef, none, type StepKind } from './step-kind.ts';
+import { leavesNoTrace } from './traits.ts';
 
 const syncEnds = ['stopped', 'caught-up', 'cutover'] as const;
 
@@ -75,7 +76,6 @@ export const syncKeysKind: StepKind<SyncKeys> = {
     return `sync ${what} from ${from} to ${counted(masters.length, 'master')}${endings[until]}`;
   },
   needs: ({ masters }) => masters,
-  whyNot: () => [],
   rights: none,
   routes: ({ sourceMasters, sourceIds }, topology) =>
     sourceMasters.flatMap((address, at) =>
@@ -88,7 +88,7 @@ export const syncKeysKind: StepKind<SyncKeys> = {
   changes: ({ masters }) => idsOf(masters),
   discards: none,
   predict: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   runs: 'together',
   pacing: 'restore',
 };

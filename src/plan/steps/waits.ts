@@ -1,8 +1,8 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
 
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
-import { type NodeRef, none, notShown, refTo, type StepKind } from './step-kind.ts';
-import { keepsKeysAndRoles } from './traits.ts';
+import { type NodeRef, none, refTo, type StepKind } from './step-kind.ts';
+import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 
 /** Waits until all nodes agree about the owner of every slot. */
 export interface WaitAgreement {
@@ -25,10 +25,9 @@ export function agreementOf(topology: Topology, { roles }: Pick<WaitAgreement, '
 
 /** What the kinds that only wait have in common: they need no rights, and change nothing. */
 export const onlyWaits = {
-  whyNot: none,
   rights: none,
   changes: none,
-  isDone: notShown,
+  ...leavesNoTrace,
   ...keepsKeysAndRoles,
   isAuxiliary: true,
 } as const;
