@@ -16,10 +16,12 @@ import type { FlagsOf } from './flags.ts';
 import type { HelpGroup } from './help.ts';
 import { outputFlags } from './output-flags.ts';
 import { failureOf, reportFailure } from './report-error.ts';
-import { type NamedCluster, noCluster } from './seeds.ts';
+import { clusterOf, type NamedCluster, noCluster } from './seeds.ts';
 import { modeOfWords, processSession, type Session, writeCluster } from './session.ts';
 import { asksForHelp, translateUsageError } from './usage-error.ts';
 import { writeWarning } from './views/marks.ts';
+
+type SessionFlags = FlagsOf<typeof outputFlags> & ConnectionFlags;
 
 /** Base of commands that choose their own flags. */
 export abstract class BareCommand extends Command {
@@ -54,7 +56,7 @@ export abstract class BareCommand extends Command {
 
   /** Opens the session of this run, and says which cluster it is about if no argument does. */
   protected async session(
-    flags: FlagsOf<typeof outputFlags> & ConnectionFlags,
+    flags: SessionFlags,
     cluster: NamedCluster = noCluster,
     others?: Others,
   ): Promise<Session> {
@@ -102,4 +104,9 @@ export abstract class TribCommand extends BareCommand {
   static override baseFlags = { ...outputFlags, ...connectionFlags };
   /** Commands read their arguments themselves, as `words`. */
   static override strict = false;
+
+  /** Opens the session of a command that only reads, and whose arguments all name its cluster. */
+  protected async readingSession(flags: SessionFlags, words: readonly string[]): Promise<Session> {
+    return this.session(flags, await clusterOf(words, { onlyReads: true }));
+  }
 }

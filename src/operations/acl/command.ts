@@ -39,8 +39,7 @@ export class AclCommand extends TribCommand {
     if (action === undefined) throw wrongWords('Missing the action: diff or sync.', AclCommand.usage);
     if (action === 'diff') {
       refuseFlagsOf('acl sync', syncFlags, given);
-      const cluster = await clusterOf(words, { onlyReads: true });
-      const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
+      const runner = new Runner(await this.readingSession(flags, words), { output: diffOutput });
       return runner.run(aclDiff(runner.options));
     }
     const { from, prune, rewrite } = flags;

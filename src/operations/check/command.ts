@@ -3,7 +3,6 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { Runner } from '../../cli/runner.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { output } from './lines.ts';
 import { check } from './run.ts';
@@ -27,8 +26,7 @@ export class Check extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Check);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    const session = await this.session(flags, cluster);
+    const session = await this.readingSession(flags, words);
     const runner = new Runner(session, { output });
     const searchOwners = flags['search-multiple-owners'];
     await runner.run(check({ ...runner.options, searchOwners, judge: session.dialect?.judge }));

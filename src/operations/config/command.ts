@@ -4,7 +4,7 @@ import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { evictionFlags, planFlags } from '../../cli/flags.ts';
 import { Runner } from '../../cli/runner.ts';
-import { clusterOf, takeCluster } from '../../cli/seeds.ts';
+import { takeCluster } from '../../cli/seeds.ts';
 import { refuseFlagsOf, wrongWords } from '../../cli/words.ts';
 import { TribError } from '../../core/errors.ts';
 import { isSecretSetting } from '../../protocol/text/directives.ts';
@@ -57,8 +57,7 @@ export class ConfigCommand extends TribCommand {
     const only = (['masters', 'replicas'] as const).find((name) => flags[name]);
     if (action === 'diff') {
       refuseFlagsOf('config set', setFlags, given);
-      const cluster = await clusterOf(words, { onlyReads: true });
-      const runner = new Runner(await this.session(flags, cluster), { output: diffOutput });
+      const runner = new Runner(await this.readingSession(flags, words), { output: diffOutput });
       return runner.run(configDiff({ ...runner.options, only }));
     }
     // Before the cluster, whose errors repeat their words.

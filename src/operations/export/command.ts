@@ -1,7 +1,6 @@
 /** `trib export`: prints a cluster as a topology file. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { eventLine } from '../../cli/views/data.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { asJson, asYaml } from './lines.ts';
@@ -20,8 +19,7 @@ export class Export extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Export);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    const session = await this.session(flags, cluster);
+    const session = await this.readingSession(flags, words);
     for await (const event of exportLayout(session.connection)) {
       if (session.mode === 'events') session.write(`${eventLine(event)}\n`);
       else if (event.type === 'exported')

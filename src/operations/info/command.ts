@@ -1,7 +1,6 @@
 /** `trib info`: counts the keys, slots and replicas of each master. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { showReport } from '../check/report.ts';
 import { report } from './lines.ts';
 
@@ -13,7 +12,6 @@ export class Info extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Info);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    await showReport(report, await this.session(flags, cluster));
+    await showReport(report, await this.readingSession(flags, words));
   }
 }

@@ -2,7 +2,6 @@
 import { boolean, string } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { consentGiven, loadFlags, wholeNumber } from '../../cli/flags.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { refuseStrayPattern } from '../../cli/words.ts';
 import { chosenKeysOf, filterFlags } from './flags.ts';
 import { keys } from './run.ts';
@@ -48,8 +47,7 @@ export class Keys extends TribCommand {
   override async run(): Promise<void> {
     const { flags, words, afterPatterns } = await this.read(Keys);
     refuseStrayPattern(words, afterPatterns);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    const session = await this.session(flags, cluster);
+    const session = await this.readingSession(flags, words);
     const { count, biggest, 'by-prefix': byPrefix, separator, depth, 'max-load': maxLoadPercent } = flags;
     const request = {
       ...chosenKeysOf(flags, words),

@@ -1,7 +1,6 @@
 /** `trib nodes`: lists the nodes of a cluster. */
 
 import { TribCommand } from '../../cli/base-command.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { showReport } from '../check/report.ts';
 import { report } from './lines.ts';
 
@@ -13,7 +12,6 @@ export class Nodes extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Nodes);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    await showReport(report, await this.session(flags, cluster));
+    await showReport(report, await this.readingSession(flags, words));
   }
 }

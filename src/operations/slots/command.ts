@@ -3,7 +3,6 @@
 import { boolean } from '@oclif/core/flags';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import { writeJson } from '../../cli/session.ts';
 import { EVENTS_VERSION } from '../../context/events.ts';
 import { lines, showReport } from '../check/report.ts';
@@ -33,8 +32,7 @@ export class Slots extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Slots);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    const session = await this.session(flags, cluster);
+    const session = await this.readingSession(flags, words);
     if (!flags.heat) return showReport(report, session);
 
     const { measure = 5 } = flags;

@@ -5,7 +5,6 @@ import { withAccess } from '../../cli/advised-access.ts';
 import { TribCommand } from '../../cli/base-command.ts';
 import { seconds } from '../../cli/flags.ts';
 import { onSignals } from '../../cli/interrupts.ts';
-import { clusterOf } from '../../cli/seeds.ts';
 import type { Session } from '../../cli/session.ts';
 import { exitCodes } from '../../core/errors.ts';
 import { draw } from './draw.ts';
@@ -38,8 +37,7 @@ export class Watch extends TribCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(Watch);
-    const cluster = await clusterOf(words, { onlyReads: true });
-    const session = await this.session(flags, cluster);
+    const session = await this.readingSession(flags, words);
     const end = new AbortController();
     const stopListening = onSignals((name) => {
       process.exitCode = name === 'SIGINT' ? exitCodes.interrupted : exitCodes.terminated;
