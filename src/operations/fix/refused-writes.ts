@@ -8,17 +8,18 @@ import { seedsOf } from '../../cluster/remedy.ts';
 import { type ClusterNode, nameOfNode, slotHolders, type Topology } from '../../cluster/topology.ts';
 import { type TribEvent, warning } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
 import { askSettings } from '../../survey/ask-settings.ts';
 
 export async function refusalNotes(pool: ClientPool, topology: Topology): Promise<TribEvent[]> {
   const seeds = seedsOf(topology);
   const ask = async (master: ClusterNode): Promise<TribEvent[]> => {
     const client = pool.at(master);
-    const [info, settings] = await Promise.all([client.call(['INFO']), askSettings(client, writeSettings)]);
-    return writeRefusalsOf(parseInfo(String(info)), settings ?? new Map(), master.address, seeds).map(
-      ({ reason }) =>
-        warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
+    const [info, settings] = await Promise.all([
+      client.info(undefined, {}),
+      askSettings(client, writeSettings),
+    ]);
+    return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
+      warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
     );
   };
   const notes = slotHolders(topology)
