@@ -29,6 +29,11 @@ export function missingLinks(view: NodeView, from: End, others: readonly End[]):
   });
 }
 
+/** `views`: those of the nodes, in their order. */
+export function missingAmong(views: readonly NodeView[], nodes: readonly End[]): MissingLink[] {
+  return nodes.flatMap((node, index) => missingLinks(views[index] as NodeView, node, nodes));
+}
+
 export function describeLink({ from, to, why }: MissingLink): string {
   const [a, b] = [formatAddress(from.address), formatAddress(to.address)];
   return {

@@ -2,6 +2,7 @@
 
 import type { ClientPool } from '../client/pool.ts';
 import type { Clock } from '../core/clock.ts';
+import { TribError } from '../core/errors.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Random } from '../core/random.ts';
 import type { MoveOptions, Shard, Step } from '../plan/plan.ts';
@@ -106,4 +107,13 @@ export interface Turn {
 /** For work that must be finished although the operator has interrupted. */
 export function uninterruptible<Given extends Context>(context: Given): Given {
   return { ...context, signal: new AbortController().signal };
+}
+
+const maxShown = 10;
+
+/** The error of a wait that has ended with these reasons. */
+export function notReady(heading: string, reasons: readonly string[], hint?: string): TribError {
+  const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
+  const message = [heading, ...reasons.slice(0, maxShown), ...more].join('\n  ');
+  return new TribError('timeout', message, hint === undefined ? {} : { hint });
 }

@@ -1,7 +1,6 @@
 /** Waits, before the preflight is judged, for replicas that are about to be in sync, as right after `add-node`. */
 
 import { ifFailed } from '../client/command.ts';
-import type { ClientPool } from '../client/pool.ts';
 import { connectMs } from '../cluster/readiness.ts';
 import { type ReplicaQuota, replicaQuota, syncingReplicas } from '../cluster/refused-writes.ts';
 import { type ClusterNode, nameOfNode, replicasOf, type Topology } from '../cluster/topology.ts';
@@ -39,7 +38,7 @@ export async function untilReplicasSync(facts: Facts, context: Context): Promise
     const example = `a replica of ${name} is not in sync yet`;
     const askShard = async (): Promise<{ infos: InfoFields[]; waitMs: number; isOver: boolean }> => {
       const [info = new Map(), ...infos] = await Promise.all(
-        [master, ...replicas].map((node) => askInfo(node, pool)),
+        [master, ...replicas].map((node) => pool.at(node).info('replication', {}).catch(ifFailed(new Map()))),
       );
       const waitMs = Math.min(joinTimeoutMs, timeoutFor(master, { master: info, replicas: infos }, facts));
       return { infos, waitMs, isOver: clock.monotonicMs() - startMs >= waitMs };
@@ -112,9 +111,4 @@ function quotaOf({ id }: ClusterNode, { flows }: Facts, info?: InfoFields): Repl
 
 function isLinked(info: InfoFields | undefined): boolean {
   return info?.get('master_link_status') === 'up';
-}
-
-/** Empty if the node does not answer. */
-function askInfo(node: ClusterNode, pool: ClientPool): Promise<InfoFields> {
-  return pool.at(node).info('replication', {}).catch(ifFailed(new Map()));
 }

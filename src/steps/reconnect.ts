@@ -6,7 +6,7 @@
  * older data.
  */
 
-import { missingLinks } from '../cluster/links.ts';
+import { missingAmong } from '../cluster/links.ts';
 import type { NodeView } from '../cluster/topology.ts';
 import { joinLimits, type StepContext } from '../context/context.ts';
 import { groupBy } from '../core/collections.ts';
@@ -59,7 +59,7 @@ async function connectAll(
     async find(elapsedMs) {
       const views = await tryAskNodes(context.pool, nodes);
       if (typeof views === 'string') return views;
-      const missing = nodes.flatMap((node, index) => missingLinks(views[index] as NodeView, node, nodes));
+      const missing = missingAmong(views, nodes);
       if (missing.length > 0) apartMs = elapsedMs;
       return missing.length > 0 || elapsedMs - apartMs >= holdMs
         ? missing

@@ -7,7 +7,7 @@ import { explain } from '../../cluster/diagnosis.ts';
 import { findProblems } from '../../cluster/health.ts';
 import { loads } from '../../cluster/readiness.ts';
 import { type ClusterNode, mastersOf, type Topology } from '../../cluster/topology.ts';
-import type { Context } from '../../context/context.ts';
+import { type Context, notReady } from '../../context/context.ts';
 import { note, type TribEvent, unchanged, warning } from '../../context/events.ts';
 import { delay } from '../../core/clock.ts';
 import { counted } from '../../core/counted.ts';
@@ -36,7 +36,6 @@ interface Obstacles {
 }
 
 const pauseMs = 250;
-const maxShown = 10;
 
 /** Ends with a "finished" event. Throws a TribError: "unsafe" or "timeout" for a cluster that needs a repair. */
 export async function* createIfMissing(wanted: Wanted, context: Context): AsyncGenerator<TribEvent, void> {
@@ -44,14 +43,14 @@ export async function* createIfMissing(wanted: Wanted, context: Context): AsyncG
   for (let deadlineMs: number | undefined; ; await delay(clock, pauseMs)) {
     if (deadlineMs !== undefined && context.signal.aborted) throw new Interrupted();
     const { nodes } = await surveyEach(pool, wanted.addresses).catch((error: unknown) => {
-      throw error instanceof NotNow ? notReady({ reasons: [error.message] }, joinTimeoutMs) : error;
+      throw error instanceof NotNow ? inUse({ reasons: [error.message] }, joinTimeoutMs) : error;
     });
     const obstacles = yield* inTurn('create', nodes, context, () => attempt(wanted, context));
     if (obstacles === undefined) return;
     const [example = ''] = obstacles.reasons;
     if (deadlineMs === undefined) yield note(`Waiting for the cluster: ${example.replace(/\.$/, '')}.`);
     deadlineMs ??= clock.monotonicMs() + joinTimeoutMs;
-    if (clock.monotonicMs() >= deadlineMs) throw notReady(obstacles, joinTimeoutMs);
+    if (clock.monotonicMs() >= deadlineMs) throw inUse(obstacles, joinTimeoutMs);
     yield { type: 'waiting', missing: obstacles.reasons.length, example };
   }
 }
@@ -117,10 +116,9 @@ async function refuseSuccessors(pool: ClientPool, nodes: readonly Peer[]): Promi
   );
 }
 
-function notReady({ reasons, cluster }: Obstacles, waitedMs: number): TribError {
+function inUse({ reasons, cluster }: Obstacles, waitedMs: number): TribError {
   const heading = `The nodes are in use, but their cluster is not ready after ${formatDuration(waitedMs)}:`;
   const advice = cluster === undefined ? '' : explain(findProblems(cluster));
-  return new TribError('timeout', [heading, ...reasons.slice(0, maxShown)].join('\n  '), {
-    hint: `Nothing was changed.\n${advice === '' ? 'To wait longer, raise --join-timeout.' : advice}`,
-  });
+  const next = advice === '' ? 'To wait longer, raise --join-timeout.' : advice;
+  return notReady(heading, reasons, `Nothing was changed.\n${next}`);
 }

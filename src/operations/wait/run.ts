@@ -8,10 +8,9 @@ import type { ClientOptions } from '../../client/node-client.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import { type Condition, type Goals, goalsOf, missingFor } from '../../cluster/readiness.ts';
 import type { Topology } from '../../cluster/topology.ts';
-import { type Context, stillWaiting } from '../../context/context.ts';
+import { type Context, notReady, stillWaiting } from '../../context/context.ts';
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { OperationOptions, SeededOptions } from '../../context/options.ts';
-import { TribError } from '../../core/errors.ts';
 import { growing, poll } from '../../core/poll.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { type GroupGoals, groupGoalsOf, missingInGroup } from '../../sentinel/readiness.ts';
@@ -26,7 +25,6 @@ export interface WaitOptions extends SeededOptions {
 
 /** Reply timeout of a node, so that one that hangs does not use up the whole time. */
 const replyTimeoutMs = 2000;
-const maxShown = 10;
 
 interface Missing {
   readonly condition: Condition;
@@ -63,7 +61,11 @@ export async function untilReady(
     pauseMs: growing(20, 500, 1.5),
     until: ({ missing }) => missing.length === 0,
     onWait: ({ missing }) => stillWaiting(context, missing[0]?.what as string, missing.length),
-    giveUp: ({ missing }) => notReady(missing, options.timeoutMs),
+    giveUp: ({ missing }) =>
+      notReady(
+        `The cluster is not ready after ${options.timeoutMs} ms:`,
+        missing.map(({ condition, what }) => `${condition}: ${what}`),
+      ),
   });
   return topology;
 }
@@ -95,11 +97,4 @@ async function findMissing(
     if (!isTemporary(error)) throw error;
     return { missing: missingIn(() => [error.message.replace(/\.$/, '')]) };
   }
-}
-
-function notReady(missing: readonly Missing[], timeoutMs: number): TribError {
-  const lines = missing.slice(0, maxShown).map(({ condition, what }) => `${condition}: ${what}`);
-  const more = missing.length - lines.length;
-  if (more > 0) lines.push(`and ${more} more`);
-  return new TribError('timeout', `The cluster is not ready after ${timeoutMs} ms:\n  ${lines.join('\n  ')}`);
 }

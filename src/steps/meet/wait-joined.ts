@@ -2,17 +2,14 @@
  * Waits until nodes know each other after CLUSTER MEET: each lists every other under its node ID with a working link
  * to the bus port. On timeout, the error lists which node cannot reach which port.
  */
-import { describeLink, type MissingLink, missingLinks } from '../../cluster/links.ts';
-import type { NodeView } from '../../cluster/topology.ts';
-import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
-import { TribError } from '../../core/errors.ts';
+import { describeLink, type MissingLink, missingAmong } from '../../cluster/links.ts';
+import { notReady, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import type { WaitJoined } from '../../plan/plan.ts';
 import { tryAskNodes } from '../../survey/ask-node.ts';
 import { introduce } from './run.ts';
 
 /** Interval after which unfinished handshakes are started again. */
 const repeatAfterMs = 1000;
-const maxShown = 10;
 
 export const busPortHint =
   'Every node must reach the bus port of every other (usually its port + 10000). Check firewalls and cluster-announce-ip, -port and -bus-port.';
@@ -54,8 +51,7 @@ export async function waitJoined({ nodes }: WaitJoined, context: StepContext): P
     async find() {
       const views = await tryAskNodes(context.pool, nodes);
       if (typeof views === 'string') return views;
-      const all = nodes.flatMap((node, index) => missingLinks(views[index] as NodeView, node, nodes));
-      return all.filter(({ why }) => why !== 'failing');
+      return missingAmong(views, nodes).filter(({ why }) => why !== 'failing');
     },
     // The step before has just sent them.
     meet: (missing, isFirst) =>
@@ -66,11 +62,8 @@ export async function waitJoined({ nodes }: WaitJoined, context: StepContext): P
             context,
           ),
     giveUp(reasons) {
-      const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
       const heading = `Some nodes have not joined after ${Math.round(context.joinTimeoutMs / 1000)} s:`;
-      return new TribError('timeout', [heading, ...reasons.slice(0, maxShown), ...more].join('\n  '), {
-        hint: busPortHint,
-      });
+      return notReady(heading, reasons, busPortHint);
     },
   });
   return 'done';

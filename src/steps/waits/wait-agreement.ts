@@ -6,6 +6,7 @@
  * a connection; there a node that takes slots announces them itself.
  */
 
+import { describeLink, missingAmong } from '../../cluster/links.ts';
 import { allAgreeAboutSlots, lineIn, type NodeView, slotSignature } from '../../cluster/topology.ts';
 import { type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
@@ -37,7 +38,8 @@ export async function waitAgreement(step: WaitAgreement, context: StepContext): 
     if (example === undefined) {
       if (!allAgreeAboutSlots(views)) return 'the nodes disagree about the owners of slots';
       // MEET to a known node closes its old link; the other node opens a new one right after.
-      return nudged ? brokenLink(views, nodes) : undefined;
+      const broken = nudged && missingAmong(views, nodes).find(({ why }) => why === 'disconnected');
+      return broken ? describeLink(broken) : undefined;
     }
     if (step.roles && elapsedMs >= nextNudgeMs) {
       nextNudgeMs = elapsedMs + nudgePauseMs;
@@ -103,15 +105,4 @@ function summaryOf(view: NodeView | undefined, id: string, roles: boolean): stri
   const line = view && lineIn(view, id);
   if (line === undefined) return '';
   return `${slotSignature([line])} ${roles ? (line.masterId ?? '') : ''}`;
-}
-
-function brokenLink(views: readonly NodeView[], nodes: readonly NodeRef[]): string | undefined {
-  for (const view of views) {
-    const line = view.lines.find(
-      ({ linkState, id }) => linkState === 'disconnected' && nodes.some((node) => node.id === id),
-    );
-    if (line !== undefined)
-      return `${formatAddress(view.address)} is not connected to the bus port ${line.busPort}`;
-  }
-  return undefined;
 }
