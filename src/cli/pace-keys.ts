@@ -9,7 +9,7 @@ import type { PaceChange } from '../context/jobs/messages.ts';
 import { RateMeter } from '../context/jobs/rate-meter.ts';
 import type { Pace, PaceLimits } from '../context/throttle/pace.ts';
 import { systemClock, type Timer } from '../core/clock.ts';
-import { expectSystemError } from '../core/expected-errors.ts';
+import { unlessSystemError } from '../core/expected-errors.ts';
 import { isInForeground } from '../core/platform.ts';
 import { kindOf } from '../plan/steps/kinds.ts';
 
@@ -114,13 +114,7 @@ function keysIn(text: string): string[] {
 
 /** Returns false if the terminal was closed. */
 function setRaw(isRaw: boolean): boolean {
-  try {
-    process.stdin.setRawMode(isRaw);
-    return true;
-  } catch (error) {
-    expectSystemError(error);
-    return false;
-  }
+  return unlessSystemError(() => process.stdin.setRawMode(isRaw)) !== undefined;
 }
 
 /** Returns undefined for other keys. `measured` is the current rate, used if no limit is set. */
