@@ -1,5 +1,4 @@
 /** Reports slots in doubt: the state of the slot on each master, and how many of its keys that master holds. Pure. */
-
 import type { Address } from '../protocol/text/addresses.ts';
 import { coversSlots, isUp } from './node-state.ts';
 import { answeringMasters, holdersOf, type SlotFacts } from './slot-facts.ts';

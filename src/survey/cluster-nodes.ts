@@ -1,5 +1,4 @@
 /** Queries CLUSTER NODES of one node. */
-
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { type NodeLine, parseNodes } from '../protocol/text/nodes.ts';

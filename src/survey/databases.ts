@@ -2,7 +2,6 @@
  * Finds the databases of a node. Valkey 9 can have several in a cluster (`cluster-databases`), but COUNTKEYSINSLOT,
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
-
 import { type Command, ifThrown, type Reply } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';

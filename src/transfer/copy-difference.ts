@@ -2,7 +2,6 @@
  * Compares two copies of a key, by value and by absolute expiry. Moves, imports, restores and `trib verify` all decide
  * with it. Pure.
  */
-
 import type { DataDifference } from '../plan/reports.ts';
 import { moduleTypeOf } from '../protocol/modules/parts.ts';
 import { differenceOfModuleValues } from '../protocol/modules/values.ts';

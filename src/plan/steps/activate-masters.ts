@@ -5,7 +5,6 @@
  * not. So each master starts as a replica of one of its future replicas, which owns the slots, and is then promoted.
  * Source: Redis cluster.c clusterUpdateState (rejoin_delay), seen on Redis 6.0, 7.0 and 8.0, Valkey 8.1 and 9.1.
  */
-
 import * as v from 'valibot';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that gives slots to the node that has their keys, but is no replica of their master. */
-
 import { answeringMasters } from '../../cluster/slot-facts.ts';
 import { nameOfNode } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that assigns unassigned slots to a node. */
-
 import * as v from 'valibot';
 import { slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that cancels a failed atomic migration of Redis. */
-
 import { failedMigrationsIn } from '../../cluster/migrations.ts';
 import { nodeById, type Topology } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';

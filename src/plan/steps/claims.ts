@@ -2,7 +2,6 @@
  * Plans the steps that settle the owner of slots: a master takes unassigned slots, drops a claim that another master
  * has too, and other nodes are notified.
  */
-
 import * as v from 'valibot';
 import { nodeById, slotOwners } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange, SlotSet } from '../../protocol/slots/slot-set.ts';

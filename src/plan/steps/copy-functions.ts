@@ -1,5 +1,4 @@
 /** Plans the steps that copy functions: all of them to a new master, and missing ones to a master that receives keys. */
-
 import * as v from 'valibot';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';

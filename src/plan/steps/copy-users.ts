@@ -1,5 +1,4 @@
 /** Plans the step that gives all nodes the ACL users of one. It names the users, and reads their rules when it runs. */
-
 import * as v from 'valibot';
 import { listOf } from '../../core/counted.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that deletes the keys which pass a filter. */
-
 import * as v from 'valibot';
 import { nodeById, slotHolders } from '../../cluster/topology.ts';
 import { byteCount } from '../../core/byte-count.ts';

@@ -2,7 +2,6 @@
  * Plans the step that gives time series the compaction rules which they lack after a move or a restore. It lists the
  * rules, because no server has them if trib is killed right after a MIGRATE.
  */
-
 import * as v from 'valibot';
 import { counted } from '../../core/counted.ts';
 import type { CompactionRule } from '../../protocol/modules/compaction.ts';

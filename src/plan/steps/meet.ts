@@ -1,5 +1,4 @@
 /** Plans the steps that connect nodes and wait until all know each other. */
-
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 import { onlyWaits } from './waits.ts';

@@ -1,5 +1,4 @@
 /** Plans the steps that open slots between two masters, and close slots on one. */
-
 import * as v from 'valibot';
 import { type ClusterNode, nameOfNode, namesOf, nodeById } from '../../cluster/topology.ts';
 import { formatRanges, type SlotRange } from '../../protocol/slots/slot-set.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that reconnects nodes whose addresses have changed, or that have forgotten each other. */
-
 import * as v from 'valibot';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';

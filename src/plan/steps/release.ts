@@ -1,5 +1,4 @@
 /** Plans the step that turns a replica into a master without slots. */
-
 import { type NodeRef, nameOfRef, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 

@@ -2,7 +2,6 @@
  * Plans the step that keeps nodes from being elected while they lack their master's data. It sets the directive
  * cluster-replica-no-failover.
  */
-
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 

@@ -2,7 +2,6 @@
  * Plans the step that allows or prevents a node from becoming a replica of the master that takes the last slot of its
  * shard. It sets the directive cluster-allow-replica-migration.
  */
-
 import * as v from 'valibot';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that resets a node which has left the cluster. */
-
 import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { carriesNoKeys, leavesNoTrace } from './traits.ts';
 

@@ -2,7 +2,6 @@
  * Plans the steps of a rolling restart. They find their node by ID and decide by its present role, since addresses and
  * roles change while they run. How a node is restarted is never part of a plan.
  */
-
 import { type ClusterNode, nodeById, type Topology } from '../../cluster/topology.ts';
 import { isBlank, type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles } from './traits.ts';

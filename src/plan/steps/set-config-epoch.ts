@@ -1,5 +1,4 @@
 /** Plans the step that gives a new node a unique config epoch. */
-
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 

@@ -1,5 +1,4 @@
 /** Plans the step that changes one setting on several nodes, or on none. */
-
 import * as v from 'valibot';
 import { groupBy } from '../../core/collections.ts';
 import { type NodeRef, nameOfRef, none, on, type StepKind } from './step-kind.ts';

@@ -1,5 +1,4 @@
 /** Plans the step that sets the node timeout of one node. */
-
 import { isBlank, type NodeRef, nameOfRef, none, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';
 

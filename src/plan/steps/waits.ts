@@ -1,5 +1,4 @@
 /** Plans the steps that wait until the nodes agree and serve clients. */
-
 import { answeringNodes, type Topology } from '../../cluster/topology.ts';
 import { type NodeRef, none, refTo, type StepKind } from './step-kind.ts';
 import { keepsKeysAndRoles, leavesNoTrace } from './traits.ts';

@@ -2,7 +2,6 @@
  * Reads a value of RedisTimeSeries. Equal series can have other bytes: a snapshot has the compaction rules and DUMP does
  * not, and the chunks depend on the order of the writes. Source: RedisTimeSeries rdb.c series_rdb_save.
  */
-
 import { BytesError } from '../../core/bytes.ts';
 import { unlessMalformed } from '../rdb/malformed.ts';
 import type { RawObject } from '../rdb/raw-object.ts';

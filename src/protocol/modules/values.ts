@@ -1,5 +1,4 @@
 /** Compares values of modules in the way that known.ts lists for their type. Pure. */
-
 import { BytesError } from '../../core/bytes.ts';
 import { unlessMalformed } from '../rdb/malformed.ts';
 import type { RawObject } from '../rdb/raw-object.ts';

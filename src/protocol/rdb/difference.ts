@@ -1,5 +1,4 @@
 /** Tells how two values differ for an application, regardless of their encodings and of the servers that wrote them. */
-
 import { ByteReader } from '../../core/bytes.ts';
 import { withoutCachedCount } from './hyperloglog.ts';
 import { unlessMalformed } from './malformed.ts';

@@ -2,7 +2,6 @@
  * Converts values between RDB files and DUMP payloads without decoding them, and compares them.
  * Source: Redis cluster.c createDumpPayload.
  */
-
 import { ByteReader } from '../../core/bytes.ts';
 import { Crc64 } from './crc64.ts';
 import { unlessMalformed } from './malformed.ts';
