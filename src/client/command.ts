@@ -82,6 +82,9 @@ export class ConnectionLost extends TribError {
   }
 }
 
+/** The node had accepted the connection, so it may well accept another. */
+export class ConnectionBroke extends ConnectionLost {}
+
 /** Arguments up to this length are joined as text: a write to a Buffer for each would cost more than the extra copy. */
 const maxJoinedBytes = 1024;
 /** Keeps the joined text far below the longest string of V8. */

@@ -12,7 +12,8 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 import { isMaxClients } from '../protocol/text/server-replies.ts';
 import {
   type Command,
-  ConnectionLost,
+  ConnectionBroke,
+  type ConnectionLost,
   type EncodedCommands,
   encodeCommands,
   nameOf,
@@ -206,5 +207,5 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
 export function lost(address: Address, reason: string, hint?: string, proxy?: Address): ConnectionLost {
   const way = proxy === undefined ? '' : ` through the proxy ${formatAddress(proxy)}`;
   const message = `The connection to ${formatAddress(address)}${way} was lost: ${reason}.`;
-  return new ConnectionLost(message, hint === undefined ? {} : { hint });
+  return new ConnectionBroke(message, hint === undefined ? {} : { hint });
 }

@@ -3,6 +3,7 @@
  * each. Every step first checks what is left to do, so executing a plan again completes it.
  */
 
+import { ConnectionBroke } from '../client/command.ts';
 import { Channel } from '../context/channel.ts';
 import type { StepContext } from '../context/context.ts';
 import type { TribEvent } from '../context/events.ts';
@@ -148,7 +149,10 @@ function wholeOf({ whole }: Piece, current: Step | undefined): Step {
   return { ...current, slots: whole.slots };
 }
 
-/** Repeats a step that failed because of a failover, with the promoted replica. */
+/** These have their own rules for a lost connection, or start something that must not happen twice. */
+const runsOnce: readonly Step['kind'][] = ['restart', 'sentinel-failover', 'set-config', 'copy-users'];
+
+/** Repeats a step that failed because of a failover, with the promoted replica, or because a connection broke. */
 async function throughFailovers(
   step: Step,
   work: (step: Step) => Promise<Outcome | Step>,
@@ -165,7 +169,8 @@ async function throughFailovers(
         throw error;
       const next: Step | undefined = await masters.followFailure(current, context);
       if (next === undefined) return 'done';
-      if (next === current) throw error;
+      const mayRepeat = kindOf(step).pacing === 'none' && !runsOnce.includes(step.kind) && failovers === 0;
+      if (next === current && !(mayRepeat && error instanceof ConnectionBroke)) throw error;
       current = next;
     }
   }
