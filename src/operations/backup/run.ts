@@ -6,6 +6,7 @@
  * move, and checks this again at the end.
  */
 
+import { ConnectionBroke } from '../../client/command.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
@@ -31,7 +32,7 @@ import {
   slotsText,
 } from '../../plan/backup-manifest.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
-import { BackupFolder } from '../../transfer/backup/folder.ts';
+import { BackupFolder, type SavedFile } from '../../transfer/backup/folder.ts';
 import { chooseSources, type ShardSource } from '../../transfer/backup/sources.ts';
 
 export interface BackupOptions extends SeededOptions {
@@ -156,8 +157,8 @@ async function saveShard(
       `${nameOfNode(master)} is unreachable, so it is unknown whether its replica ${nameOfNode(from)} has its latest writes.`,
     );
   const startMs = clock.monotonicMs();
-  const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
-  try {
+  const download = async (): Promise<SavedFile> => {
+    const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
     let reportedMs = 0;
     const onBytes = (bytes: number): void => {
       const nowMs = clock.monotonicMs();
@@ -167,24 +168,28 @@ async function saveShard(
     };
     const slots = SlotSet.fromRanges(master.slots);
     for (const { slot } of master.importing) slots.add(slot);
-    const saved = await folder.save(file, snapshot.pieces, onBytes, slots);
-    emit({ type: 'file-saved', file, ...saved, tookMs: Math.round(clock.monotonicMs() - startMs) });
-    if (saved.warning !== undefined) warn(`${file}: ${saved.warning}`);
-    if (saved.strayKeys !== undefined)
-      warn(
-        `${nameOfNode(master)} has ${counted(saved.strayKeys, 'key')} of slots that it does not own. Clients do not see such keys, and trib restore leaves them out.`,
-      );
-    return {
-      file,
-      ...saved,
-      slots: slotsText(master),
-      configEpoch: master.configEpoch,
-      master: { id: master.id, address: nameOfNode(master) },
-      savedFrom: { id: from.id, address: nameOfNode(from) },
-    };
-  } finally {
-    snapshot.close();
-  }
+    return folder.save(file, snapshot.pieces, onBytes, slots).finally(() => snapshot.close());
+  };
+  // Only once more: each snapshot costs the node a fork.
+  const saved = await download().catch((error: unknown) => {
+    if (!(error instanceof ConnectionBroke) || signal.aborted) throw error;
+    emit({ type: 'retrying', node: from.address, reason: error.message });
+    return download();
+  });
+  emit({ type: 'file-saved', file, ...saved, tookMs: Math.round(clock.monotonicMs() - startMs) });
+  if (saved.warning !== undefined) warn(`${file}: ${saved.warning}`);
+  if (saved.strayKeys !== undefined)
+    warn(
+      `${nameOfNode(master)} has ${counted(saved.strayKeys, 'key')} of slots that it does not own. Clients do not see such keys, and trib restore leaves them out.`,
+    );
+  return {
+    file,
+    ...saved,
+    slots: slotsText(master),
+    configEpoch: master.configEpoch,
+    master: { id: master.id, address: nameOfNode(master) },
+    savedFrom: { id: from.id, address: nameOfNode(from) },
+  };
 }
 
 /** A key of a moving slot may have been missing on both masters when they were saved. */

@@ -133,8 +133,9 @@ export class BackupFolder {
   ): Promise<Result> {
     const part = join(this.dir, file + PART_SUFFIX);
     try {
-      const handle = await open(part, 'wx', 0o600);
-      this.#parts.push(part);
+      const isAgain = this.#parts.includes(part);
+      const handle = await open(part, isAgain ? 'w' : 'wx', 0o600);
+      if (!isAgain) this.#parts.push(part);
       try {
         const result = await work(handle, part);
         await handle.sync();
