@@ -2,7 +2,7 @@
  * Takes the spot check of an atomic migration. trib does not see its keys pass, so it draws a sample on the source, drops
  * from it what clients delete until the slots change their owner, and then looks for the rest on the target.
  */
-import { ifFailed } from '../../client/command.ts';
+import { ifFailed, isBarred } from '../../client/command.ts';
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
 import { type SpotCheck, sampleSize } from '../../context/guards/spot-check.ts';
@@ -55,9 +55,10 @@ async function draw(
     left -= listed;
     return listed === 0 ? [] : [listKeys(slot, listed)];
   });
-  const names = (await node.pipeline(listings).catch(ifFailed([]))).flatMap(keysIn);
+  const lists = await node.pipeline(listings, { repeatable: true }).catch(ifFailed([]));
+  const names = lists.flatMap(keysIn);
   const { present, isDenied } = await askPresence(node, unseen(spotCheck.choose(names, wanted), 0), clock);
-  spotCheck.isDenied ||= isDenied || (wanted > 0 && names.length === 0);
+  spotCheck.isDenied ||= isDenied || lists.some(isBarred);
   return present;
 }
 
