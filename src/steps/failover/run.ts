@@ -6,7 +6,7 @@
 import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
-import { joinLimits, type StepContext, stillWaiting, waitFor } from '../../context/context.ts';
+import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -163,15 +163,17 @@ async function untilPromoted(
   const name = formatAddress(replica.address);
   let isMistaken = false;
   let isRepeated = false;
-  const giveUp = (reason: string) =>
+  const giveUp = (reason: string | undefined) =>
     new TribError('timeout', `${name} was not promoted: ${reason}.`, {
       hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
     });
   // A replica that has lost an election, as right after another one, stands again after four node timeouts.
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
-  const secondMs = retryMs + attemptMs <= context.joinTimeoutMs ? Math.max(attemptMs, retryMs) : attemptMs;
-  const limited = { ...context, joinTimeoutMs: Math.min(context.joinTimeoutMs, secondMs + attemptMs) };
-  await waitFor(limited, giveUp, async ({ elapsedMs }) => {
+  const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
+  const secondMs = standsAgain ? Math.max(attemptMs, retryMs) : attemptMs;
+  const timeoutMs = (reason: string | undefined): number =>
+    standsAgain && reason === noVotes ? secondMs + attemptMs : Math.min(context.joinTimeoutMs, 2 * attemptMs);
+  const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
     const views = await tryAskNodes(context.pool, [replica]);
     if (typeof views === 'string') return views;
     const view = views[0] as NodeView;
@@ -188,8 +190,11 @@ async function untilPromoted(
       : whyNotYet(view, master);
     stillWaiting(context, `${name} is not a master yet: ${reason}`);
     return reason;
-  });
+  };
+  await poll(whyNot, { ...joinLimits(context), timeoutMs, until: (reason) => reason === undefined, giveUp });
 }
+
+const noVotes = 'its master has not handed over, or the other masters have not voted for it';
 
 /** The most likely reason, from the replica's own view. */
 function whyNotYet(view: NodeView, master: NodeRef): string {
@@ -202,5 +207,5 @@ function whyNotYet(view: NodeView, master: NodeRef): string {
     return `it is not connected to its master ${formatAddress(master.address)}`;
   const ofMaster = view.lines.find(({ id }) => id === master.id);
   if (ofMaster?.slots.length === 0) return 'its master has no slots';
-  return 'its master has not handed over, or the other masters have not voted for it';
+  return noVotes;
 }
