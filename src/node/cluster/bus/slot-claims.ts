@@ -34,13 +34,16 @@ export function acceptClaim(
       state.notClaimed.delete(slot);
       continue;
     }
-    // Only the operator closes an importing slot, but its source may have been replaced.
+    // Only the operator closes an importing slot, but its source may have been replaced. A replica may have missed that
+    // command in a full synchronization, and follows the claim, as in Valkey.
     const source = state.importing.get(slot);
-    if (source !== undefined && source !== claimant.formerMaster) continue;
+    const isReplaced = source !== undefined && source === claimant.formerMaster;
+    if (source !== undefined && !isReplaced && !myself.isReplica) continue;
     if (owner !== undefined && !state.notClaimed.has(slot) && owner.configEpoch >= configEpoch) continue;
     if (owner === myself && core.host.countKeysInSlot(slot) > 0) dirtySlots.push(slot);
     if (owner !== undefined && owner === shardMaster) lostCount++;
-    if (source !== undefined) state.importing.set(slot, claimant);
+    if (isReplaced) state.importing.set(slot, claimant);
+    else if (source !== claimant) state.importing.delete(slot);
     state.deleteSlot(slot);
     state.addSlot(claimant, slot);
     changed = true;
