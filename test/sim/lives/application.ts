@@ -157,8 +157,8 @@ export class Application {
 }
 
 function problemOfLog(value: string, writes: readonly Write[]): string | undefined {
-  const entries = value.match(/<\d+>/g) ?? [];
-  const lost = writes.filter((write) => write.isSafe && !entries.includes(write.value as never));
+  const entries: string[] = value.match(/<\d+>/g) ?? [];
+  const lost = writes.filter((write) => write.isSafe && !entries.includes(String(write.value)));
   const [first] = lost;
   if (first !== undefined)
     return `lacks ${lost.length} writes, such as ${first.value} on ${first.node?.address} at ${(first.timeMs / 1000).toFixed(4)}`;

@@ -111,7 +111,9 @@ class Life {
     if (exit.code === 0) return this.#verify(command, exit, faults === nodeFaults);
     this.#counts.stopped++;
     const exits = [exit];
-    if (world.random.below(2) === 0) exits.push(await this.#trib('resume', this.#seed, '--yes').exited);
+    // `fix` finishes only moves.
+    if (!['reshard', 'rebalance'].includes(command.args[0] as string) || world.random.below(2) === 0)
+      exits.push(await this.#trib('resume', this.#seed, '--yes').exited);
     if (faults === tribFaults && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
       this.#verify(command, exit, false);
     exits.push(await this.#trib('fix', this.#seed, '--yes').exited);
