@@ -149,6 +149,10 @@ function replaceDisk({ scheduler, diskMs }: System, replace: Replace): void {
   const pause = () => new Promise<void>((resolve) => scheduler.after(diskMs(), resolve));
   const sync = (_file: number, done: (error: null) => void) => scheduler.after(diskMs(), () => done(null));
   replace(fs.promises, { open });
+  function homedir(this: () => string): string {
+    return process.env['HOME'] || this();
+  }
+  replace(os, { homedir });
   replace(fs, { ...all('fsync fdatasync', sync), ...all('fsyncSync fdatasyncSync', () => {}) });
   replace(thisSystem, { fsync: () => {} });
   // vitest.config.ts passes each import() of src/ through this.
