@@ -1,9 +1,9 @@
 /** Runs the built trib and redis-cli, and captures their output and exit code. */
-import { spawn } from 'node:child_process';
-import { join } from 'node:path';
-import { startTrib } from '../../sim/world/trib.ts';
+
+import { loopback } from '../../sim/world/network.ts';
 import { currentWorld } from '../../sim/world/world.ts';
 import { until } from '../servers/servers.ts';
+import { startProgram, startTrib, tribScript } from './running-program.ts';
 
 export interface Ran {
   /** Exit code, or null if the process was killed by a signal. */
@@ -19,13 +19,13 @@ export interface RunOptions {
   readonly cwd?: string;
 }
 
-export const tribScript = join(import.meta.dirname, '../../../bin/run.js');
+export { tribScript };
+
+const timeoutMs = 60_000;
 
 /** Runs `trib ...args` through pipes; in a simulation, as a process of that. */
 export function trib(args: readonly string[], options: RunOptions = {}): Promise<Ran> {
-  const world = currentWorld();
-  if (world !== undefined) return startTrib(world, args, options).exited;
-  return run(process.execPath, [tribScript, ...args], options);
+  return startTrib(args, { timeoutMs, ...options }).ended;
 }
 
 /** Runs `trib ...args` and sends it a signal as soon as `when` returns true for its output. */
@@ -33,22 +33,20 @@ export async function signalled(
   args: readonly string[],
   signal: NodeJS.Signals,
   when: (stdout: string) => boolean | Promise<boolean>,
+  options: RunOptions = {},
 ): Promise<Ran> {
-  const child = spawn(process.execPath, [tribScript, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let [stdout, stderr] = ['', ''];
-  child.stdout.on('data', (chunk) => {
-    stdout += chunk;
-  });
-  child.stderr.on('data', (chunk) => {
-    stderr += chunk;
-  });
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
+  const network = currentWorld()?.network;
+  const quality = network?.quality ?? loopback;
+  // Simulated work takes no time, so it would be over before the first look at it.
+  if (network) network.quality = { ...quality, latencyMs: Math.max(1, quality.latencyMs) };
+  const running = startTrib(args, options);
   try {
-    await until(async () => child.exitCode !== null || (await when(stdout)), 'the condition for the signal');
+    await until(async () => running.hasEnded || (await when(running.stdout)), 'the condition for the signal');
   } finally {
-    child.kill(signal);
+    running.signal(signal);
+    if (network) network.quality = quality;
   }
-  return { code: await ended, stdout, stderr };
+  return running.ended;
 }
 
 /** Extracts the arguments of the command that trib prints to continue an interrupted operation. */
@@ -61,25 +59,7 @@ export function redisCli(args: readonly string[], options: RunOptions = {}): Pro
 }
 
 export function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<Ran> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, {
-      cwd: options.cwd,
-      env: { ...process.env, ...options.env },
-      stdio: 'pipe',
-      timeout: options.timeoutMs ?? 60_000,
-    });
-    let [stdout, stderr] = ['', ''];
-    child.stdout.on('data', (chunk) => {
-      stdout += chunk;
-    });
-    child.stderr.on('data', (chunk) => {
-      stderr += chunk;
-    });
-    child.stdin.on('error', () => {});
-    child.once('error', reject);
-    child.once('close', (code) => resolve({ code, stdout, stderr }));
-    child.stdin.end(options.input ?? '');
-  });
+  return startProgram(program, args, { timeoutMs, ...options }).ended;
 }
 
 /** Runs a program and returns what it printed. Throws if it fails. */

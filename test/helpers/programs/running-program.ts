@@ -1,6 +1,11 @@
 /** A program that runs beside the test: what it has printed so far, signals to it, and its end. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { type Ran, type RunOptions, tribScript } from './run.ts';
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { startTrib as startSimulated } from '../../sim/world/trib.ts';
+import { currentWorld } from '../../sim/world/world.ts';
+import type { Ran, RunOptions } from './run.ts';
+
+export const tribScript = join(import.meta.dirname, '../../../bin/run.js');
 
 export interface RunningProgram {
   readonly pid: number;
@@ -11,9 +16,25 @@ export interface RunningProgram {
   signal(name: NodeJS.Signals): void;
 }
 
-/** `trib ...args`, through pipes. */
+/** `trib ...args`, through pipes; in a simulation, as a process of that. */
 export function startTrib(args: readonly string[], options: RunOptions = {}): RunningProgram {
-  return startProgram(process.execPath, [tribScript, ...args], options);
+  const world = currentWorld();
+  if (world === undefined) return startProgram(process.execPath, [tribScript, ...args], options);
+  const { owner, exited, kill } = startSimulated(world, args, options);
+  return {
+    pid: owner.process.pid,
+    get stdout() {
+      return owner.stdout;
+    },
+    get stderr() {
+      return owner.stderr;
+    },
+    get hasEnded() {
+      return owner.isDead;
+    },
+    ended: exited,
+    signal: kill,
+  };
 }
 
 export function startProgram(
@@ -22,15 +43,17 @@ export function startProgram(
   options: RunOptions = {},
 ): RunningProgram {
   const env = { ...process.env, ...options.env };
-  const child: ChildProcess = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(program, args, { cwd: options.cwd, env, stdio: 'pipe', timeout: options.timeoutMs });
+  child.stdin.on('error', () => {}).end(options.input ?? '');
   let [stdout, stderr] = ['', ''];
-  child.stdout?.on('data', (chunk) => {
+  child.stdout.on('data', (chunk) => {
     stdout += chunk;
   });
-  child.stderr?.on('data', (chunk) => {
+  child.stderr.on('data', (chunk) => {
     stderr += chunk;
   });
-  const ended = new Promise<Ran>((resolve) => {
+  const ended = new Promise<Ran>((resolve, reject) => {
+    child.once('error', reject);
     child.once('close', (code) => resolve({ code, stdout, stderr }));
   });
   return {
