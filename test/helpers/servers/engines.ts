@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import { describe } from 'vitest';
+import { simulated } from '../../sim/world/vitest.ts';
 import { inTier, isInTier, needs } from '../../tiers/needs.ts';
 import {
   earlyServers,
@@ -93,6 +94,20 @@ export function describeOnRedis7(
     describeOn(engines, (engine) =>
       tests(engine === 'bundled' ? { engine, version: 'redis-7.0' } : { engine }),
     );
+  });
+}
+
+/**
+ * Defines tests of trib's own logic, on simulated nodes that are limited to Redis 7.0. With TRIB_ENGINES and in long
+ * runs they are repeated on that server.
+ */
+export function describeSimulated(title: string, tests: (redis7: Redis7) => void): void {
+  describe(title, () => {
+    describeOn(['bundled'], (engine) => {
+      simulated();
+      tests({ engine, version: 'redis-7.0' });
+    });
+    if (!takesSamples) describeOn(['redis-server'], (engine) => tests({ engine }));
   });
 }
 
