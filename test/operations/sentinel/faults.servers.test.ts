@@ -2,12 +2,16 @@ import { expect, it, onTestFinished } from 'vitest';
 import * as trib from '../../../src/index.ts';
 import { type SentinelGroup, startSentinel, type TestNode } from '../../../src/testing/index.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 async function groupOf(replicas: number) {
   const group = await startSentinel({ replicas, config: { 'repl-diskless-sync-delay': '0' } });
   onTestFinished(() => group.stop());
   for (const sentinel of group.sentinels) {
-    await sentinel.call('SENTINEL', 'DEBUG', 'info-period', 200);
+    // A Sentinel promotes no replica whose INFO is three periods old, and asks one without a link each second.
+    await sentinel.call('SENTINEL', 'DEBUG', 'info-period', 500);
     await sentinel.call('SENTINEL', 'SET', group.name, 'down-after-milliseconds', 60_000);
   }
   await group.master.call('MSET', 'a', 1, 'b', 2, 'c', 3);
