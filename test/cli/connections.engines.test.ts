@@ -1,10 +1,13 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startCluster } from '../helpers/servers/clusters.ts';
+import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { live, password, useSetUp, withPassword } from './connections.shared.ts';
+
+simulated();
 
 describeOnRedis7('connecting to a cluster', (redis7) => {
   useSetUp(redis7);
@@ -111,16 +114,15 @@ describeOnRedis7('nodes that announce wrong ports', (redis7) => {
   it('are reached at the given addresses', async () => {
     const live = await startCluster(3, redis7);
     try {
-      for (const port of live.ports) {
-        const connection = await RawConnection.open(port);
-        await connection.text('CONFIG', 'SET', 'cluster-announce-port', 1);
-        connection.close();
-      }
+      await textsOf(live, 'CONFIG', 'SET', 'cluster-announce-port', '1');
       const [first = ''] = live.addresses;
       const alone = async (): Promise<string> => (await trib(['check', first])).stdout;
       await until(async () => /Node 127.0.0.1:1 is unreachable/.test(await alone()), 'the ports to be known');
+      // A node that learns another port of a peer connects to it again.
+      const isLinked = (text: string): boolean => text.match(/:1@.* connected/g)?.length === 3;
+      await until(async () => (await textsOf(live, 'CLUSTER', 'NODES')).every(isLinked), 'the new links');
       const together = await trib(['check', live.addresses.join(',')]);
-      expect([together.code, together.stderr]).toEqual([0, '']);
+      expect([together.code, together.stderr], together.stdout).toEqual([0, '']);
       for (const address of live.addresses) expect(together.stdout).toContain(` ${address}\n`);
     } finally {
       await live.stop();

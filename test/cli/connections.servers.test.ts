@@ -2,16 +2,18 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { type Ran, trib } from '../helpers/programs/run.ts';
+import { trib } from '../helpers/programs/run.ts';
 import { startAlone } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { live, useSetUp, withPassword } from './connections.shared.ts';
 
 const hasIpv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
 const ipv6Note = hasIpv6 ? '' : ' (skipped: this machine has no IPv6)';
 
-describe('connecting to a cluster', needs('redis-server'), () => {
-  useSetUp({ engine: 'redis-server' });
+describe('connecting to a cluster', () => {
+  simulated();
+  useSetUp({ engine: 'bundled', version: 'redis-7.0' });
 
   it('skips a node that accepts connections but never replies', async () => {
     const silent = createServer(() => {});
@@ -29,18 +31,13 @@ describe('connecting to a cluster', needs('redis-server'), () => {
   });
 
   it('queries all nodes in parallel, so hanging nodes cost little time', async () => {
-    const timed = async (): Promise<[ran: Ran, tookMs: number]> => {
-      const startMs = performance.now();
-      const ran = await withPassword(['check', live.addresses[0] ?? '']);
-      return [ran, performance.now() - startMs];
-    };
-    const [, usualMs] = await timed();
     const stopped = live.nodes.slice(1);
     for (const node of stopped) node.pause();
     try {
-      const [ran, tookMs] = await timed();
-      // One after the other, the two nodes would take ten seconds more than usual.
-      expect(tookMs - usualMs).toBeLessThan(9500);
+      const startMs = performance.now();
+      const ran = await withPassword(['check', live.addresses[0] ?? '']);
+      // One after the other, the two nodes would take ten seconds.
+      expect(performance.now() - startMs).toBeLessThan(9500);
       expect(ran.code).toBe(1);
       for (const address of live.addresses.slice(1)) {
         expect(ran.stdout).toMatch(

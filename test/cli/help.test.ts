@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { commands } from '../../src/operations/index.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { simulated } from '../sim/world/vitest.ts';
 
 describe('trib --help', () => {
   it('every command has examples and a summary that is a sentence', async () => {
@@ -39,6 +40,10 @@ describe('habits', () => {
     const { code, stdout } = await trib(words);
     expect([code, stdout]).toEqual([0, expect.stringContaining(text)]);
   });
+});
+
+describe('habits that trib does not meet', () => {
+  simulated();
 
   it.each([
     [['remove-node'], 'Did you mean `trib del-node`?'],
@@ -55,6 +60,8 @@ describe('habits', () => {
 });
 
 describe('a mistyped command or flag', () => {
+  simulated();
+
   it.each([
     [['chekc', '127.0.0.1:7000'], 'Did you mean `trib check`?'],
     [['rebal'], 'Did you mean `trib rebalance`?'],
@@ -74,6 +81,8 @@ describe('a mistyped command or flag', () => {
 });
 
 describe('flags and arguments that do not fit together', () => {
+  simulated();
+
   it.each([
     [['failover', '--force', '--takeover'], '--force and --takeover cannot be used together.\n'],
     [['add-node', '--master-id', '8f30'], '--master-id needs --replica.\n'],

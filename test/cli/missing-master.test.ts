@@ -2,6 +2,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 let live: LiveCluster;
 const run = (name: string, ...words: string[]) => trib([name, live.addresses[0] ?? '', ...words]);

@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readNamedFile } from '../../src/cli/named-file.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 const text = '# Zürich\nnodes: [127.0.0.1:1]\n';
 const swapped = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();

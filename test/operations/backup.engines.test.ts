@@ -1,15 +1,16 @@
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RdbScanner } from '../../src/protocol/rdb/scanner.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { run, signalled, trib, tribScript } from '../helpers/programs/run.ts';
+import { signalled, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { dir, first, keyCount, live, parts, useServers, useSetUp } from './backup.shared.ts';
+
+simulated();
 
 useSetUp();
 
@@ -103,17 +104,6 @@ describeOnRedis7('trib backup', (redis7) => {
     expect(readdirSync(dir)).toEqual(before);
   });
 
-  it('reports a full disk and leaves the folder unchanged', async () => {
-    // Limit the file size, in blocks of 512 or 1024 bytes, below the size of a shard.
-    const command = `ulimit -f 40; exec "${process.execPath}" "${tribScript}" backup ${first} "${dir}/full"`;
-    const full = await run('sh', ['-c', command]);
-    expect(full.code).toBe(1);
-    expect(full.stderr).toContain(
-      `Cannot write the backup to ${dir}/full: the file is larger than the system allows.`,
-    );
-    expect(readdirSync(dir)).toEqual([]);
-  });
-
   it.each(['SIGINT', 'SIGTERM'] as const)('%s removes the unfinished backup', async (signal) => {
     const slow = await RawConnection.open(live.ports[3] ?? 0);
     const replica = await RawConnection.open(live.ports[4] ?? 0);
@@ -160,46 +150,16 @@ describeOnRedis7('trib backup', (redis7) => {
     }
   });
 
-  it('accepts the folder of a killed backup but not of a running one', async () => {
-    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
-    const delayed = (microseconds: number): Promise<unknown> =>
-      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
-    const target = join(dir, 'b');
-    await delayed(3000);
-    const child = spawn(process.execPath, [tribScript, 'backup', first, target]);
-    try {
-      await until(() => parts(dir).length === 3, 'three partial files');
-      const second = await trib(['backup', first, target]);
-      expect([second.code, second.stderr]).toEqual([2, expect.stringContaining('Another backup is being')]);
-    } finally {
-      child.kill('SIGKILL');
-      await once(child, 'close');
-      await delayed(0);
-      for (const node of nodes) node.close();
-    }
-    expect(parts(dir)).toHaveLength(3);
-    const next = await trib(['backup', first, target]);
-    expect([next.code, next.stderr]).toEqual([0, '']);
-    expect(readdirSync(target).filter((name) => !name.endsWith('.rdb'))).toEqual([
-      'backup.json',
-      'nodes.json',
-    ]);
-  });
-
   it('fails and leaves nothing if a shard fails', async () => {
     const replica = live.nodes[4];
     const slow = await RawConnection.open(replica?.port ?? 0);
     await slow.text('CONFIG', 'SET', 'rdb-key-save-delay', 3000);
-    const child = spawn(process.execPath, [tribScript, 'backup', first, join(dir, 'b')]);
-    let stderr = '';
-    child.stderr.on('data', (chunk) => {
-      stderr += chunk;
-    });
+    const running = trib(['backup', first, join(dir, 'b')]);
     await until(() => parts(dir).length === 3, 'three partial files');
     slow.close();
     await live.kill(4);
-    await once(child, 'close');
-    expect(child.exitCode).toBe(3);
+    const { code, stderr } = await running;
+    expect(code).toBe(3);
     expect(stderr).toContain(`The connection to 127.0.0.1:${replica?.port} was lost`);
     expect(readdirSync(dir)).toEqual([]);
     // From now on the master sends the data.

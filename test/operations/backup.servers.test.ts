@@ -2,7 +2,8 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { redisCli, run, trib } from '../helpers/programs/run.ts';
+import { redisCli, run, trib, tribScript } from '../helpers/programs/run.ts';
+import { startTrib } from '../helpers/programs/running-program.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { dir, first, live, parts, useServers, useSetUp } from './backup.shared.ts';
@@ -24,6 +25,43 @@ describeOnRedis7('trib backup', (redis7) => {
         .filter((name) => name !== 'backup.json')
         .sort();
     expect(names(ours)).toEqual(names(theirs));
+  });
+
+  it('reports a full disk and leaves the folder unchanged', async () => {
+    // Limit the file size, in blocks of 512 or 1024 bytes, below the size of a shard.
+    const command = `ulimit -f 40; exec "${process.execPath}" "${tribScript}" backup ${first} "${dir}/full"`;
+    const full = await run('sh', ['-c', command]);
+    expect(full.code).toBe(1);
+    expect(full.stderr).toContain(
+      `Cannot write the backup to ${dir}/full: the file is larger than the system allows.`,
+    );
+    expect(readdirSync(dir)).toEqual([]);
+  });
+
+  it('accepts the folder of a killed backup but not of a running one', async () => {
+    const nodes = await Promise.all(live.ports.map((port) => RawConnection.open(port)));
+    const delayed = (microseconds: number): Promise<unknown> =>
+      Promise.all(nodes.map((node) => node.text('CONFIG', 'SET', 'rdb-key-save-delay', microseconds)));
+    const target = join(dir, 'b');
+    await delayed(3000);
+    const child = startTrib(['backup', first, target]);
+    try {
+      await until(() => parts(dir).length === 3, 'three partial files');
+      const second = await trib(['backup', first, target]);
+      expect([second.code, second.stderr]).toEqual([2, expect.stringContaining('Another backup is being')]);
+    } finally {
+      child.signal('SIGKILL');
+      await child.ended;
+      await delayed(0);
+      for (const node of nodes) node.close();
+    }
+    expect(parts(dir)).toHaveLength(3);
+    const next = await trib(['backup', first, target]);
+    expect([next.code, next.stderr]).toEqual([0, '']);
+    expect(readdirSync(target).filter((name) => !name.endsWith('.rdb'))).toEqual([
+      'backup.json',
+      'nodes.json',
+    ]);
   });
 
   const canMount = process.getuid?.() === 0 && process.platform === 'linux';

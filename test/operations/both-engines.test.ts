@@ -8,6 +8,9 @@ import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost } from '../helpers/data/intact.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 const seed = 20_261_225;
 
@@ -19,12 +22,14 @@ describe.each([
   let cluster: TestCluster;
   let dir: string;
   let port: number;
+  let eventsBefore: number;
   let [first, last] = ['', ''];
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
     cluster = await startCluster({ masters: 4, config: { 'cluster-node-timeout': '5000' } });
     [first = '', , , last = ''] = cluster.nodes.map(({ address }) => address);
     port = cluster.nodes[0]?.port ?? 0;
+    eventsBefore = 0;
     await loadDataset(port, dataset);
   });
   afterEach(async () => {
@@ -39,14 +44,23 @@ describe.each([
     const { code, stderr } = await trib([...words, '--yes']);
     expect([code, stderr]).toEqual([0, '']);
     expect(countSlots(cluster.nodes[3]?.slots ?? [])).toBe(slotsOfLast);
-    const moves = cluster.events.flatMap((event) =>
-      event.type === 'command' && /MIGRATE(?:SLOTS)?$/.test(event.name) && event.error === undefined
-        ? [event.name]
-        : [],
-    );
+    const moves = cluster.events
+      .slice(eventsBefore)
+      .flatMap((event) =>
+        event.type === 'command' && /MIGRATE(?:SLOTS)?$/.test(event.name) && event.error === undefined
+          ? [event.name]
+          : [],
+      );
     expect(new Set(moves)).toEqual(new Set([command]));
     await expectNothingLost(port, dataset);
     await expectNoErrors(port);
+  }
+
+  /** Draining a quarter of all slots takes seconds with MIGRATE. */
+  async function shrinkLast(): Promise<void> {
+    const words = ['reshard', first, '--from', last, '--to', first, '--slots', '3596', '--engine', 'atomic'];
+    expect((await trib([...words, '--yes'])).code).toBe(0);
+    eventsBefore = cluster.events.length;
   }
 
   it('trib reshard moves slots', () =>
@@ -64,9 +78,13 @@ describe.each([
   it('trib rebalance follows weights', () =>
     expectMove(['rebalance', first, '--weight', `${first}=0.75,${last}=1.25`], 5120));
 
-  it('trib drain empties a master', () => expectMove(['drain', first, last], 0));
+  it('trib drain empties a master', async () => {
+    await shrinkLast();
+    await expectMove(['drain', first, last], 0);
+  });
 
   it('trib del-node --drain removes a master', async () => {
+    await shrinkLast();
     await expectMove(['del-node', first, last, '--drain'], 0);
     expect(await cluster.nodes[0]?.call('CLUSTER', 'NODES')).not.toContain(last);
   });

@@ -3,7 +3,10 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { live, on, plain, seed, useSetUp } from './check.shared.ts';
+import { simulated } from '../sim/world/vitest.ts';
+import { live, plain, seed, useSetUp } from './check.shared.ts';
+
+simulated();
 
 describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
   useSetUp(redis7);
@@ -87,9 +90,9 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
 
   it('check reports problems and exits 1', async () => {
     const target = live.idOf(1);
-    await on(0, 'CLUSTER', 'SETSLOT', 7, 'MIGRATING', target);
-    await on(1, 'CLUSTER', 'SETSLOT', 7, 'IMPORTING', live.idOf(0));
-    await on(2, 'CLUSTER', 'DELSLOTS', 16383);
+    await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'MIGRATING', target);
+    await live.call(1, 'CLUSTER', 'SETSLOT', 7, 'IMPORTING', live.idOf(0));
+    await live.call(2, 'CLUSTER', 'DELSLOTS', 16383);
     try {
       const found = await trib(['check', seed]);
       expect(found.code).toBe(1);
@@ -106,33 +109,24 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
       const map = (await trib(['slots', seed])).stdout;
       expect(map).toContain('!  1 slot open');
       expect(map).toContain('.  1 slot without a master');
-      const refused = await trib([
-        'reshard',
-        seed,
-        '--from',
-        'all',
-        '--to',
-        live.idOf(2),
-        '--slots',
-        '1',
-        '--yes',
-      ]);
+      const move = ['--from', 'all', '--to', live.idOf(2), '--slots', '1'];
+      const refused = await trib(['reshard', seed, ...move, '--yes', '--join-timeout', '500']);
       expect([refused.code, refused.stderr]).toEqual([
         5,
         expect.stringContaining('*** Please fix your cluster problems before resharding'),
       ]);
     } finally {
-      await on(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
-      await on(1, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
-      await on(2, 'CLUSTER', 'ADDSLOTS', 16383);
+      await live.call(0, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
+      await live.call(1, 'CLUSTER', 'SETSLOT', 7, 'STABLE');
+      await live.call(2, 'CLUSTER', 'ADDSLOTS', 16383);
     }
     await until(async () => (await trib(['check', seed])).code === 0, 'the cluster to be well again');
   });
 
   it('check reports different settings, but never a password', async () => {
-    await on(1, 'CONFIG', 'SET', 'maxmemory', '100mb');
-    await on(2, 'CONFIG', 'SET', 'masterauth', 'a secret');
-    await on(2, 'CONFIG', 'SET', 'requirepass', 'a secret');
+    await live.call(1, 'CONFIG', 'SET', 'maxmemory', '100mb');
+    await live.call(2, 'CONFIG', 'SET', 'masterauth', 'a secret');
+    await live.call(2, 'CONFIG', 'SET', 'requirepass', 'a secret');
     const checked = await trib(['check', seed, '-a', 'a secret']);
     expect(checked.code).toBe(0);
     expect(checked.stdout).toContain('[WARNING] Setting maxmemory is not the same everywhere: 0 on ');
@@ -144,7 +138,7 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
     await connection.call('CONFIG', 'SET', 'requirepass', '');
     await connection.call('CONFIG', 'SET', 'masterauth', '');
     connection.close();
-    await on(1, 'CONFIG', 'SET', 'maxmemory', '0');
+    await live.call(1, 'CONFIG', 'SET', 'maxmemory', '0');
   });
 
   it.each([

@@ -1,8 +1,9 @@
 /** What the tests of check.*test.ts share. */
-import { afterAll, beforeAll } from 'vitest';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { afterAll, beforeAll, expect } from 'vitest';
+import { trib } from '../helpers/programs/run.ts';
+import { countKeys, type LiveCluster, startAlone } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
+import { until } from '../helpers/servers/servers.ts';
 
 /** Removes the colours of redis-cli. */
 export function plain(text: string): string {
@@ -12,19 +13,15 @@ export function plain(text: string): string {
 export let live: LiveCluster;
 export let seed: string;
 
-export const on = async (index: number, ...command: (string | number)[]): Promise<string> => {
-  const connection = await RawConnection.open(live.ports[index] ?? 0);
-  const text = await connection.text(...command);
-  connection.close();
-  return text;
-};
-
 export function useSetUp(redis7: Redis7): void {
   beforeAll(async () => {
     // The transcripts have the replicas where trib create puts them.
-    live = await startCluster(6, { ...redis7, processes: true, replicas: 1 });
+    live = await startAlone(6, { ...redis7, nodeTimeoutMs: 1000 });
     seed = live.addresses[0] ?? '';
-    await on(0, 'SET', '{06S}', 'value');
+    expect((await trib(['create', ...live.addresses, '--replicas', '1', '--yes', '--no-wait'])).code).toBe(0);
+    expect((await trib(['wait', seed, '--for', 'ok,converged,replicas'])).code).toBe(0);
+    await live.call(0, 'SET', '{06S}', 'value');
+    await until(async () => (await countKeys(live)) === 2, 'the key to reach the replica');
   });
   afterAll(() => live?.stop());
 }

@@ -8,7 +8,10 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
-import { startServers } from '../helpers/servers/servers.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 let live: LiveCluster | undefined;
 afterEach(async () => {
@@ -120,8 +123,8 @@ describeOnRedis7('trib create', (redis7) => {
   });
 
   it('refuses a server without cluster mode', async () => {
-    const servers = await startServers([redis7.engine], { directives: [['cluster-enabled', 'no']] });
-    const refused = await trib(['check', servers.addresses[0] ?? '']).finally(servers.stop);
+    const server = await startStandalone(redis7.engine);
+    const refused = await trib(['check', `127.0.0.1:${server.port}`]).finally(server.stop);
     expect([refused.code, refused.stderr]).toEqual([
       1,
       expect.stringContaining('is not configured as a cluster node.'),

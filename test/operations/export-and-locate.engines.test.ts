@@ -4,6 +4,9 @@ import { exportLayout, type KeyLocation, locate } from '../../src/index.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 describeOn(allEngines, (engine) => {
   let cluster: TestCluster;

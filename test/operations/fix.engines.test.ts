@@ -2,7 +2,10 @@ import { afterEach, expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { fixWithoutMaster, get, on, tags } from './fix.shared.ts';
+
+simulated();
 
 let live: LiveCluster | undefined;
 afterEach(async () => {

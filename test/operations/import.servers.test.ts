@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
-import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
+import { describeOnRedis7, describeSimulated, runsSlowTests } from '../helpers/servers/engines.ts';
 import {
   driftMs,
   first,
@@ -18,7 +18,6 @@ import {
 
 describeOnRedis7('trib import', (redis7) => {
   useSetUp(redis7);
-  const someThere = async (): Promise<boolean> => (await keysThere()) > 500;
   const migrated = (text: string): string[] =>
     text
       .split('\n')
@@ -73,60 +72,64 @@ describeOnRedis7('trib import', (redis7) => {
     expect([await keysThere(), await source.client.text('DBSIZE')]).toEqual([20_000, '0']);
     expect((await trib(['check', first])).code).toBe(0);
   });
+});
 
-  if (runsSlowTests(redis7.engine))
-    it.each<[string, string[]]>([
-      ['with --copy', ['--copy']],
-      ['without --copy', []],
-    ])('trib resume continues after kill -9 %s', async (_, more) => {
-      await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
-      const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
-      await signalled(words, 'SIGKILL', someThere);
-      expect(await keysThere()).toBeLessThan(30_000);
-      const resumed = await trib(['resume', first, '--yes', '--json']);
-      expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-      expect(await keysThere()).toBe(30_000);
-      expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? '30000' : '0');
-    });
+describeSimulated('an import that does not finish', (redis7) => {
+  useSetUp(redis7);
+  /** A real server must still be at work when the signal arrives. */
+  const count = redis7.engine === 'bundled' ? 3000 : 30_000;
+  const someThere = async (): Promise<boolean> => (await keysThere()) > 500;
 
-  if (runsSlowTests(redis7.engine))
-    it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
-      await source.client.text('DEBUG', 'POPULATE', 30_000, 'key', 50);
-      const ended = await signalled(
-        ['import', first, ...from, '--yes', '--pipeline', '20'],
-        'SIGINT',
-        someThere,
-      );
-      expect(ended.code).toBe(130);
-      expect(await keysThere()).toBe(30_000 - Number(await source.client.text('DBSIZE')));
-      const words = wordsToContinue(ended);
-      expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
-      expect(await keysThere()).toBe(30_000);
-    });
+  it.each<[string, string[]]>([
+    ['with --copy', ['--copy']],
+    ['without --copy', []],
+  ])('trib resume continues after kill -9 %s', async (_, more) => {
+    await source.client.text('DEBUG', 'POPULATE', count, 'key', 50);
+    const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
+    await signalled(words, 'SIGKILL', someThere);
+    expect(await keysThere()).toBeLessThan(count);
+    const resumed = await trib(['resume', first, '--yes', '--json']);
+    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    expect(await keysThere()).toBe(count);
+    expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? String(count) : '0');
+  });
 
-  if (runsSlowTests(redis7.engine))
-    it('reports a source that cannot connect to the masters', async () => {
-      const cut = await scriptedServer(([name = '']) => {
-        switch (name.toUpperCase()) {
-          case 'INFO':
-            return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
-          case 'SCAN':
-            return '*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n';
-          case 'MIGRATE':
-            return '-IOERR error or timeout reading to target instance\r\n';
-          default:
-            return '-ERR unknown command\r\n';
-        }
-      });
-      try {
-        const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
-        expect(refused.code).toBe(6);
-        expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
-        expect(refused.stderr).toContain('The source must reach the masters');
-      } finally {
-        await cut.stop();
+  it('SIGINT finishes the keys in progress and prints the command to continue', async () => {
+    await source.client.text('DEBUG', 'POPULATE', count, 'key', 50);
+    const ended = await signalled(
+      ['import', first, ...from, '--yes', '--pipeline', '20'],
+      'SIGINT',
+      someThere,
+    );
+    expect(ended.code).toBe(130);
+    expect(await keysThere()).toBe(count - Number(await source.client.text('DBSIZE')));
+    const words = wordsToContinue(ended);
+    expect([words[0], (await trib(words)).code]).toEqual(['resume', 0]);
+    expect(await keysThere()).toBe(count);
+  });
+
+  it('reports a source that cannot connect to the masters', async () => {
+    const cut = await scriptedServer(([name = '']) => {
+      switch (name.toUpperCase()) {
+        case 'INFO':
+          return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
+        case 'SCAN':
+          return '*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n';
+        case 'MIGRATE':
+          return '-IOERR error or timeout reading to target instance\r\n';
+        default:
+          return '-ERR unknown command\r\n';
       }
     });
+    try {
+      const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
+      expect(refused.code).toBe(6);
+      expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
+      expect(refused.stderr).toContain('The source must reach the masters');
+    } finally {
+      await cut.stop();
+    }
+  });
 });
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;

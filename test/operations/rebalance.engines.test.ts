@@ -8,7 +8,10 @@ import { redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { meet, staysMaster } from './rebalance.shared.ts';
+
+simulated();
 
 const seed = 20_251_121;
 

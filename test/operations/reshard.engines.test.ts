@@ -2,7 +2,10 @@ import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { slotsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
+
+simulated();
 
 describeOnRedis7('trib reshard', (redis7) => {
   useSetUp(redis7);

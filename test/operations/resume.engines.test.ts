@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { bringBack, dir, plans, reshardWords, run, seed, useSetUp } from './resume.shared.ts';
+
+simulated();
 
 describeOnRedis7('trib resume', (redis7) => {
   useSetUp(redis7);

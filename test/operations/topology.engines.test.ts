@@ -1,14 +1,15 @@
-import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNothingLost } from '../helpers/data/intact.ts';
-import { type Ran, redisCli, trib, tribScript } from '../helpers/programs/run.ts';
+import { redisCli, signalled, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOnRedis7, inTier, needs } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { fileOf } from './topology.shared.ts';
+
+simulated();
 
 const seed = 20_251_123;
 
@@ -150,7 +151,8 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
     });
 
     it('trib resume finishes apply after kill -9', async () => {
-      const killed = await killedAtFirstSlot(['apply', zoned, '--prune', '--yes']);
+      const words = ['apply', zoned, '--prune', '--yes', '--pipeline', '1'];
+      const killed = await signalled(words, 'SIGKILL', (stdout) => stdout.includes('\nMoving slot'));
       expect(killed.code).toBe(null);
       const rest = await trib(['resume', live.addresses[2] ?? '', '--yes', '--json'], { timeoutMs: 120_000 });
       expect([rest.code, rest.stderr]).toEqual([0, '']);
@@ -202,21 +204,6 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
     expect([refused.code, refused.stderr]).toEqual([code, expect.stringContaining(message)]);
     expect(await live.call(0, 'CLUSTER', 'SLOTS')).toEqual(before);
   });
-
-  /** Runs trib and kills it after the first slot has moved. */
-  async function killedAtFirstSlot(words: readonly string[]): Promise<Pick<Ran, 'code'>> {
-    const child = spawn(process.execPath, [tribScript, ...words, '--pipeline', '1'], {
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    let stdout = '';
-    child.stdout.on('data', (chunk) => {
-      stdout += chunk;
-    });
-    const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
-    await until(() => stdout.includes('\nMoving slot') || child.exitCode !== null, 'the first slots to move');
-    child.kill('SIGKILL');
-    return { code: await ended };
-  }
 });
 
 describe.each(inTier(['redis-server', 'bundled'] as const))(

@@ -3,7 +3,10 @@ import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startAlone, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { fileOf } from './topology.shared.ts';
+
+simulated();
 
 it('swaps the roles of bundled nodes', async () => {
   const live = await startAlone(2, { engine: 'bundled', nodeTimeoutMs: 1000 });

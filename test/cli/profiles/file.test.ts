@@ -15,6 +15,7 @@ import { readProfiles } from '../../../src/cli/profiles/file.ts';
 import { clusterOf, takeCluster } from '../../../src/cli/seeds.ts';
 import { formatAddress } from '../../../src/protocol/text/addresses.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 let dir: string;
 let file: string;
@@ -45,6 +46,8 @@ profiles:
 `;
 
 describe('the file of profiles', () => {
+  simulated();
+
   it.each([
     ['as it is', Buffer.from(text)],
     ['with CRLF and a byte-order mark', Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
@@ -122,6 +125,8 @@ it('a file or folder whose name begins with @ is no profile', async () => {
 });
 
 describe('a command line without an address', () => {
+  simulated();
+
   const seedsOf = async (nodes: string[]) => (await clusterOf([], { nodes })).seeds.map(formatAddress);
 
   it('takes the addresses of its nodes, then TRIB_CLUSTER', async () => {

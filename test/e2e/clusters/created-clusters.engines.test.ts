@@ -3,7 +3,10 @@ import { afterEach, expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../../helpers/servers/engines.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 import { writes } from './created-clusters.shared.ts';
+
+simulated();
 
 let live: LiveCluster | undefined;
 let dir: string | undefined;

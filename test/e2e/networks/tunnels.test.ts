@@ -5,6 +5,9 @@ import { startSentinel } from '../../../src/testing/index.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 const at = (port: number | undefined): string => `127.0.0.1:${port}`;
 

@@ -4,6 +4,9 @@ import { redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 const library = '#!lua name=mylib\nredis.register_function("f", function() return 1 end)';
 

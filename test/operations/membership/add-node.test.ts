@@ -2,6 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { nodeById } from '../../../src/cluster/topology.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 describe('trib add-node with bundled nodes', () => {
   it('adds masters and replicas to a cluster of bundled nodes', async () => {

@@ -8,7 +8,8 @@ import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
-import { describeOnRedis7, isInTier, needs } from '../../helpers/servers/engines.ts';
+import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -17,16 +18,6 @@ afterEach(() => live?.stop());
 
 async function timeoutOf(index: number): Promise<string> {
   return String(await live.call(index, 'CONFIG', 'GET', 'cluster-node-timeout')).split(',')[1] ?? '';
-}
-
-/** Suspends the node: its port accepts connections but never replies. */
-async function standingStill(index: number, work: () => Promise<void>): Promise<void> {
-  live.nodes[index]?.pause();
-  try {
-    await work();
-  } finally {
-    live.nodes[index]?.resume();
-  }
 }
 
 describeOnRedis7('trib set-timeout', (redis7) => {
@@ -112,7 +103,7 @@ describe('trib set-timeout with configuration files', () => {
     });
 });
 
-describeOnRedis7('trib wait', (redis7) => {
+describeSimulated('trib wait', (redis7) => {
   it('returns when the condition holds, or exits 6 and lists what is missing', async () => {
     live = await startCluster(6, { ...redis7, replicas: 1 });
     const [seed = ''] = live.addresses;
@@ -154,30 +145,31 @@ describeOnRedis7('trib wait', (redis7) => {
   });
 });
 
-describeOnRedis7('trib call', (redis7) => {
+describe('trib call', () => {
+  simulated();
+
   it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
-    live = await startCluster(3, redis7);
+    live = await startCluster(3, { engine: 'bundled', version: 'redis-7.0' });
     const [seed = ''] = live.addresses;
     const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
     expect(JSON.parse(aliases.stdout).replies).toHaveLength(3);
     expect(
       JSON.parse((await trib(['call', seed, 'ping', '--only-replicas', '--json'])).stdout).replies,
     ).toBeUndefined();
-    await standingStill(1, async () => {
-      const before = performance.now();
-      const called = await trib(['call', '--timeout', '1500', seed, 'set', '{x}', '1', '--events']);
-      const tookMs = performance.now() - before;
-      const events = called.stdout
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line));
-      const replied = events.filter(({ type }) => type === 'replied');
-      expect(called.code).toBe(1);
-      expect(replied).toHaveLength(3);
-      // The hanging node comes last; the others reply at once.
-      expect(replied[2]).toMatchObject({ ok: false, node: { port: live.ports[1] } });
-      expect(replied[2].reply).toContain('did not answer');
-      expect(tookMs).toBeLessThan(8000);
-    });
+    live.nodes[1]?.pause();
+    const before = performance.now();
+    const called = await trib(['call', '--timeout', '1500', seed, 'set', '{x}', '1', '--events']);
+    const tookMs = performance.now() - before;
+    const events = called.stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const replied = events.filter(({ type }) => type === 'replied');
+    expect(called.code).toBe(1);
+    expect(replied).toHaveLength(3);
+    // The hanging node comes last; the others reply at once.
+    expect(replied[2]).toMatchObject({ ok: false, node: { port: live.ports[1] } });
+    expect(replied[2].reply).toContain('did not answer');
+    expect(tookMs).toBeLessThan(8000);
   });
 });

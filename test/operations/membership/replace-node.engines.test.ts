@@ -8,6 +8,9 @@ import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.t
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 let live: LiveCluster;
 afterEach(() => live?.stop());

@@ -7,7 +7,10 @@ import { startTrib } from '../../helpers/programs/running-program.ts';
 import { callOwner, type LiveCluster, startAlone, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 import { expectRefusal, expectUnchanged, succeed } from './run-twice.shared.ts';
+
+simulated();
 
 let live: LiveCluster;
 afterEach(() => live?.stop());

@@ -2,6 +2,9 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { type SentinelGroup, startSentinel } from '../../../src/testing/index.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 describe('bundled Sentinels', () => {
   let group: SentinelGroup;

@@ -2,7 +2,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 import { valuesOf } from './settings.shared.ts';
+
+simulated();
 
 let cluster: TestCluster;
 let [first, last] = [] as unknown as [TestNode, TestNode];

@@ -4,6 +4,9 @@ import { trib } from '../../helpers/programs/run.ts';
 import { watchUntil } from '../../helpers/programs/watch-lines.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+
+simulated();
 
 const password = 'open-sesame';
 
@@ -28,44 +31,40 @@ describe('trib watch without a terminal', () => {
   });
 
   it('--json prints one line for each interval, with the documented fields', async () => {
-    process.env['REDISCLI_AUTH'] = env.REDISCLI_AUTH;
-    try {
-      const { code, lines } = await watchUntil(
-        [first, '--json', '--interval', '0.5'],
-        ({ length }) => length === 3,
-      );
-      expect(code).toBe(143);
-      const states = lines.map((line) => JSON.parse(line));
-      expect(Object.keys(states[0])).toEqual([
-        'v',
-        'at',
-        'nodes',
-        'jobs',
-        'moves',
-        'hotSlots',
-        'findings',
-        'events',
-      ]);
-      expect(Object.keys(states[0].nodes[0])).toEqual([
-        ...[
-          'id',
-          'host',
-          'port',
-          'role',
-          'masterId',
-          'slots',
-          'slotCount',
-          'keys',
-          'memoryBytes',
-          'maxMemoryBytes',
-        ],
-        ...['opsPerSecond', 'lagBytes', 'link', 'reachable', 'failing'],
-      ]);
-      const times = states.map(({ at }) => Date.parse(at));
-      expect(new Set(times).size).toBe(3);
-    } finally {
-      delete process.env['REDISCLI_AUTH'];
-    }
+    const { code, lines } = await watchUntil(
+      [first, '--json', '--interval', '0.5'],
+      ({ length }) => length === 3,
+      { env },
+    );
+    expect(code).toBe(143);
+    const states = lines.map((line) => JSON.parse(line));
+    expect(Object.keys(states[0])).toEqual([
+      'v',
+      'at',
+      'nodes',
+      'jobs',
+      'moves',
+      'hotSlots',
+      'findings',
+      'events',
+    ]);
+    expect(Object.keys(states[0].nodes[0])).toEqual([
+      ...[
+        'id',
+        'host',
+        'port',
+        'role',
+        'masterId',
+        'slots',
+        'slotCount',
+        'keys',
+        'memoryBytes',
+        'maxMemoryBytes',
+      ],
+      ...['opsPerSecond', 'lagBytes', 'link', 'reachable', 'failing'],
+    ]);
+    const times = states.map(({ at }) => Date.parse(at));
+    expect(new Set(times).size).toBe(3);
   });
 
   it('exits with the same codes as other commands', async () => {
@@ -75,21 +74,40 @@ describe('trib watch without a terminal', () => {
   });
 
   it('--events prints failovers', async () => {
-    process.env['REDISCLI_AUTH'] = env.REDISCLI_AUTH;
+    expect((await trib(['wait', first, '--for', 'ok,converged,replicas'], { env })).code).toBe(0);
+    const watching = watchUntil(
+      [first, '--events'],
+      (lines) => lines.some((line) => line.includes('promoted')),
+      { env },
+    );
+    await untilWatched(live.ports[0] ?? 0);
+    await live.kill(0);
+    const events = (await watching).lines.map((line) => JSON.parse(line));
+    expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live.idOf(0)] });
+    const promoted = events.find(({ type }) => type === 'promoted');
+    expect(promoted.nodes[1]).toBe(live.idOf(0));
+    expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${first}\\.$`));
+  });
+});
+
+describe('load of trib watch', () => {
+  it('is a few short commands a second for each node', async () => {
+    const live = await startCluster(3, { engine: 'bundled', version: 'redis-7.0' });
     try {
-      expect((await trib(['wait', first, '--for', 'ok,converged,replicas'])).code).toBe(0);
-      const watching = watchUntil([first, '--events'], (lines) =>
-        lines.some((line) => line.includes('promoted')),
-      );
-      await untilWatched(live.ports[0] ?? 0);
-      await live.kill(0);
-      const events = (await watching).lines.map((line) => JSON.parse(line));
-      expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live.idOf(0)] });
-      const promoted = events.find(({ type }) => type === 'promoted');
-      expect(promoted.nodes[1]).toBe(live.idOf(0));
-      expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${first}\\.$`));
+      const connection = await RawConnection.open(live.ports[1] ?? 0);
+      await connection.text('CONFIG', 'RESETSTAT');
+      const { lines } = await watchUntil([live.addresses[0] ?? '', '--json'], ({ length }) => length === 11);
+      const stats = await connection.text('INFO', 'commandstats');
+      connection.close();
+      const callsOf = (name: string): number =>
+        Number(new RegExp(`cmdstat_${name}:calls=(\\d+)`).exec(stats)?.[1] ?? 0);
+      // One survey with three sections of INFO, and one INFO with a few sections each second.
+      expect(lines).toHaveLength(11);
+      expect(callsOf('cluster\\|nodes')).toBeLessThanOrEqual(2);
+      expect(callsOf('info')).toBeLessThanOrEqual(11 + 2 * 3);
+      expect(callsOf('pubsub\\|numsub')).toBeLessThanOrEqual(6);
     } finally {
-      delete process.env['REDISCLI_AUTH'];
+      await live.stop();
     }
   });
 });
