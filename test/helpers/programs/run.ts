@@ -1,6 +1,5 @@
 /** Runs the built trib and redis-cli, and captures their output and exit code. */
 
-import { loopback } from '../../sim/world/network.ts';
 import { currentWorld } from '../../sim/world/world.ts';
 import { until } from '../servers/servers.ts';
 import { startProgram, startTrib, tribScript } from './running-program.ts';
@@ -28,6 +27,13 @@ export function trib(args: readonly string[], options: RunOptions = {}): Promise
   return startTrib(args, { timeoutMs, ...options }).ended;
 }
 
+/** Runs `trib ...words`, and returns its output. Throws unless it succeeds without a word on standard error. */
+export async function expectDone(...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await trib(words, { timeoutMs: 120_000 });
+  if (code === 0 && stderr === '') return stdout;
+  throw new Error(`trib ${words.join(' ')} exited with ${code}:\n${stdout.slice(-2000)}${stderr}`);
+}
+
 /** Runs `trib ...args` and sends it a signal as soon as `when` returns true for its output. */
 export async function signalled(
   args: readonly string[],
@@ -35,16 +41,19 @@ export async function signalled(
   when: (stdout: string) => boolean | Promise<boolean>,
   options: RunOptions = {},
 ): Promise<Ran> {
-  const network = currentWorld()?.network;
-  const quality = network?.quality ?? loopback;
-  // Simulated work takes no time, so it would be over before the first look at it.
-  if (network) network.quality = { ...quality, latencyMs: Math.max(1, quality.latencyMs) };
   const running = startTrib(args, options);
+  const isDue = async (): Promise<boolean> => running.hasEnded || (await when(running.stdout));
+  // Simulated work takes no time, so it would be over before the first look at it.
+  const world = currentWorld();
+  const slowing = world?.scheduler.every(5, () => {
+    for (const socket of world.network.sockets)
+      if (socket.owner.process.pid === running.pid) socket.holdUntil(world.scheduler.timeMs + 10);
+  });
   try {
-    await until(async () => running.hasEnded || (await when(running.stdout)), 'the condition for the signal');
+    await until(isDue, 'the condition for the signal');
   } finally {
     running.signal(signal);
-    if (network) network.quality = quality;
+    slowing?.cancel();
   }
   return running.ended;
 }

@@ -118,6 +118,13 @@ async function callAt(port: number, words: readonly (string | number)[]): Promis
   }
 }
 
+/** Sends one command on a connection of its own, and returns the reply as text. Throws if that is an error. */
+export async function textAt(port: number, ...words: (string | number)[]): Promise<string> {
+  const reply = await callAt(port, words);
+  if (reply instanceof Error) throw reply;
+  return String(reply);
+}
+
 /** Sends a command to the master that the first node names for its key, and returns the reply as text. */
 export async function callOwner(
   live: LiveCluster,
@@ -132,11 +139,7 @@ export async function callOwner(
 /** Returns the reply of each node to a command, as text. */
 export async function textsOf({ ports }: LiveCluster, ...command: string[]): Promise<string[]> {
   const replies: string[] = [];
-  for (const port of ports) {
-    const connection = await RawConnection.open(port);
-    replies.push(await connection.text(...command));
-    connection.close();
-  }
+  for (const port of ports) replies.push(await textAt(port, ...command));
   return replies;
 }
 
@@ -153,10 +156,7 @@ export async function slotCountsOf(live: LiveCluster): Promise<number[]> {
 
 /** Returns the slots that a node claims: "0-5460". */
 export async function slotsOf(live: LiveCluster, index: number): Promise<string> {
-  const connection = await RawConnection.open(live.ports[index] ?? 0);
-  const text = await connection.text('CLUSTER', 'NODES');
-  connection.close();
-  return formatRanges(ownSlotsIn(text));
+  return formatRanges(ownSlotsIn(await textAt(live.ports[index] ?? 0, 'CLUSTER', 'NODES')));
 }
 
 function ownSlotsIn(text: string): readonly SlotRange[] {
