@@ -1,9 +1,8 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startAlone } from '../helpers/servers/clusters.ts';
+import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { live, useSetUp, withPassword } from './connections.shared.ts';
@@ -61,9 +60,7 @@ describe.skipIf(!hasIpv6)(`IPv6${ipv6Note}`, needs('redis-server'), () => {
       const addresses = live.ports.map((port) => `[::1]:${port}`);
       const made = await trib(['create', ...addresses, '--yes', '--wait']);
       expect([made.code, made.stderr]).toEqual([0, '']);
-      const connection = await RawConnection.open(live.ports[2] ?? 0);
-      expect(await connection.text('SET', 'foo', 'bar')).toBe('OK');
-      connection.close();
+      expect(await textAt(live.ports[2] ?? 0, 'SET', 'foo', 'bar')).toBe('OK');
       const [first = '', , third = ''] = addresses;
       const words = [
         'reshard',

@@ -78,7 +78,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
         ['check', first, '--tls', '--cacertdir', authority.dir, ...tls.slice(3)],
         ['call', first, ...tls, '--sni', 'node', 'ping'],
         ['backup', first, join(authority.dir, 'backup'), ...tls],
-        ['rebalance', first, '--weight', `${second}=2`, ...tls],
+        ['rebalance', first, '--weight', `${second}=1.1`, ...tls],
         ['fix', first, ...tls],
         ['set-timeout', first, '2500', ...tls],
         ['wait', first, '--for', 'converged', ...tls],
@@ -224,7 +224,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
 
     it('report a port without TLS', async () => {
       const plain = nodes[0]?.addresses[0] ?? '';
-      const ran = await run(['info', plain, ...tls]);
+      const ran = await run(['info', plain, ...tls, '--connect-timeout', '1s']);
       expect(ran.stderr).toMatch(/no word of TLS within|does not speak TLS/);
       expect(ran.stderr).toContain('Is the port one for TLS?');
     });

@@ -5,13 +5,13 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { SENTINEL_PORT_OFFSET } from '../../src/operations/up/group.ts';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { type Ran, tribScript } from '../helpers/programs/run.ts';
+import { textAt } from '../helpers/servers/clusters.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../helpers/servers/servers.ts';
 
@@ -70,6 +70,8 @@ export class DocShell {
       // tmux leaves its socket behind.
       TMUX_TMPDIR: temporary,
       XDG_STATE_HOME: state,
+      // Otherwise each page would compile each command again.
+      XDG_CACHE_HOME: process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'),
       PROJECT: project,
       LC_ALL: 'C.UTF-8',
     };
@@ -214,9 +216,7 @@ export class DocShell {
     if (known !== undefined) return known;
     const server = await startServers([this.#engine], { nodeTimeoutMs: 1000 });
     const port = server.nodes[0]?.port ?? 0;
-    const connection = await RawConnection.open(port);
-    this.#ids.set(port, await connection.text('CLUSTER', 'MYID'));
-    connection.close();
+    this.#ids.set(port, await textAt(port, 'CLUSTER', 'MYID'));
     this.#servers.set(port, server);
     this.#ports.set(address, port);
     return port;

@@ -1,6 +1,6 @@
 /** What the tests of check.*test.ts share. */
-import { afterAll, beforeAll, expect } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { afterAll, beforeAll } from 'vitest';
+import { expectDone } from '../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, startAlone } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -18,8 +18,8 @@ export function useSetUp(redis7: Redis7): void {
     // The transcripts have the replicas where trib create puts them.
     live = await startAlone(6, { ...redis7, nodeTimeoutMs: 1000 });
     seed = live.addresses[0] ?? '';
-    expect((await trib(['create', ...live.addresses, '--replicas', '1', '--yes', '--no-wait'])).code).toBe(0);
-    expect((await trib(['wait', seed, '--for', 'ok,converged,replicas'])).code).toBe(0);
+    await expectDone('create', ...live.addresses, '--replicas', '1', '--yes', '--no-wait');
+    await expectDone('wait', seed, '--for', 'ok,converged,replicas');
     await live.call(0, 'SET', '{06S}', 'value');
     await until(async () => (await countKeys(live)) === 2, 'the key to reach the replica');
   });

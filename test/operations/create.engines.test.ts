@@ -6,7 +6,7 @@ import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
-import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
+import { type LiveCluster, slotsOf, startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -88,9 +88,7 @@ describeOnRedis7('trib create', (redis7) => {
 
   it('refuses nodes that are not empty and names their content', async () => {
     const cluster = await alone(3);
-    const connection = await RawConnection.open(cluster.ports[1] ?? 0);
-    await connection.text('CLUSTER', 'ADDSLOTS', 866);
-    connection.close();
+    await textAt(cluster.ports[1] ?? 0, 'CLUSTER', 'ADDSLOTS', 866);
     const refused = await trib(['create', ...cluster.addresses, '--yes']);
     expect(refused.code).toBe(5);
     expect(cluster.normalise(refused.stderr)).toMatch(

@@ -10,9 +10,11 @@ import { trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { driftMs, first, from, keyCount, keysThere, live, load, source, useSetUp } from './import.shared.ts';
 
 describeOnRedis7('trib import', (redis7) => {
+  if (redis7.engine === 'bundled') simulated();
   useSetUp(redis7);
 
   it('matches the transcript', async () => {

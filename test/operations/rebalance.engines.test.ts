@@ -1,11 +1,17 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fillSlots } from '../../bench/clusters.ts';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/data/intact.ts';
 import { redisCli, trib } from '../helpers/programs/run.ts';
-import { type LiveCluster, slotCountsOf, slotsOf, startCluster } from '../helpers/servers/clusters.ts';
+import {
+  type LiveCluster,
+  slotCountsOf,
+  slotsOf,
+  startCluster,
+  textAt,
+  textsOf,
+} from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -14,13 +20,6 @@ import { meet, staysMaster } from './rebalance.shared.ts';
 simulated();
 
 const seed = 20_251_121;
-
-async function keysOf(live: LiveCluster, index: number): Promise<number> {
-  const connection = await RawConnection.open(live.ports[index] ?? 0);
-  const keys = Number(await connection.call('DBSIZE'));
-  connection.close();
-  return keys;
-}
 
 describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine) => {
   describe('trib rebalance', () => {
@@ -101,10 +100,10 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const [slots = ''] = (await slotsOf(live, 0)).split(' ');
       const firstSlot = Number(slots.split('-')[0]);
       await fillSlots(live.ports[0] ?? 0, { firstSlot, slots: 400, keysEach: 10, bytesEach: 100 });
-      const before = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
+      const before = (await textsOf(live, 'DBSIZE')).map(Number);
       const done = await trib(['rebalance', first, '--by', 'keys', '--threshold', '5']);
       expect([done.code, done.stderr]).toEqual([0, '']);
-      const after = await Promise.all(live.ports.map((_, index) => keysOf(live, index)));
+      const after = (await textsOf(live, 'DBSIZE')).map(Number);
       const all = after.reduce((sum, keys) => sum + keys, 0);
       expect(all).toBe(before.reduce((sum, keys) => sum + keys, 0));
       for (const keys of after) {
@@ -171,9 +170,7 @@ describeOnRedis7('trib rebalance without changes', (redis7) => {
     const settled = await trib([...words, '--simulate']);
     expect(settled.stdout).toContain('>>> Rebalancing across 4 nodes.');
     // After CLUSTER FORGET, gossip does not add the node again for a minute.
-    const connection = await RawConnection.open(live.ports[1] ?? 0);
-    await connection.text('CLUSTER', 'FORGET', live.idOf(3));
-    connection.close();
+    await textAt(live.ports[1] ?? 0, 'CLUSTER', 'FORGET', live.idOf(3));
     const before = await slotCountsOf(live);
     const refused = await trib([...words, '--join-timeout', '300']);
     expect([refused.code, live.normalise(refused.stderr)]).toEqual([

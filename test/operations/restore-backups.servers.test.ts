@@ -6,10 +6,11 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startCluster } from '../helpers/servers/clusters.ts';
+import { startCluster, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import {
   dir,
   dump,
@@ -25,6 +26,7 @@ import {
 } from './restore.shared.ts';
 
 describeOnRedis7('trib restore', (redis7) => {
+  if (redis7.engine === 'bundled') simulated();
   useSetUp(redis7);
 
   it('restores keys of all types and functions from a single RDB file', async () => {
@@ -79,9 +81,8 @@ describeOnRedis7('trib restore', (redis7) => {
       const restored = JSON.parse((await trib(['restore', dir, first, '--yes', '--json'])).stdout);
       expect(restored.keys).toMatchObject({ written: 1, already: 0 });
       expect(restored.keys.expired).toBeGreaterThan(0);
-      const owner = await RawConnection.open((await ownerPorts(masters[0] ?? 0))[keySlot('often')] ?? 0);
-      expect(Number(await owner.text('OBJECT', 'FREQ', 'often'))).toBeGreaterThan(6);
-      owner.close();
+      const owner = (await ownerPorts(masters[0] ?? 0))[keySlot('often')] ?? 0;
+      expect(Number(await textAt(owner, 'OBJECT', 'FREQ', 'often'))).toBeGreaterThan(6);
     } finally {
       await onMasters('CONFIG', 'SET', 'maxmemory-policy', 'noeviction');
       await node.stop();

@@ -1,5 +1,3 @@
-/** Runs the commands that `restore` and `verify` advise for a file that only a newer server can read. */
-import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -10,6 +8,7 @@ import { systemRandom } from '../../src/core/random.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { NewerServer } from '../helpers/fakes/newer-server.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { startProgram } from '../helpers/programs/running-program.ts';
 import { needs, on, programOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -35,14 +34,10 @@ async function startAdvised({ hint = '' }: TribError): Promise<{ port: number }>
   const server =
     'redis-server() { tail -c +11 "$2/dump.rdb" > "$2/real"; exec "$REAL" "$@" --dbfilename real; }';
   const line = /^ {2}.*/m.exec(hint)?.[0].replace(/\d+$/, String(port));
-  const env = { ...process.env, TMPDIR: newFolder(), REAL: programOf('redis-8.8') };
-  const child = spawn('bash', ['-c', `${server}\n${line}`], { env });
-  onTestFinished(() => void child.kill('SIGKILL'));
-  let log = '';
-  child.stdout.on('data', (text) => {
-    log += text;
-  });
-  await until(() => log.includes('Ready to accept'), 'the advised server');
+  const env = { TMPDIR: newFolder(), REAL: programOf('redis-8.8') };
+  const child = startProgram('bash', ['-c', `${server}\n${line}`], { env });
+  onTestFinished(() => child.signal('SIGKILL'));
+  await until(() => child.stdout.includes('Ready to accept'), 'the advised server');
   return { port };
 }
 

@@ -1,9 +1,8 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { startAlone } from '../helpers/servers/clusters.ts';
+import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import {
   clusterData,
@@ -30,9 +29,7 @@ describe('files from version 0.1.0', () => {
     await expectDone(['up', '--dir', cluster, '--keep', '--detach']);
     try {
       expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
-      const connection = await RawConnection.open(ports[0] ?? 0);
-      expect(await connection.text('FCALL', 'f', 0, 'hello')).toBe('hello');
-      connection.close();
+      expect(await textAt(ports[0] ?? 0, 'FCALL', 'f', 0, 'hello')).toBe('hello');
       const plans = copyOf('plans');
       const beside = await startAlone(1, { engine: 'bundled' });
       const single = await startStandalone('bundled');

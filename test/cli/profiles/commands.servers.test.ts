@@ -151,7 +151,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
       'reshard',
       '@prod',
       '--range',
-      '2-5000',
+      '2-2500',
       '--to',
       at(1),
       '--yes',

@@ -35,6 +35,13 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
     if (moved > 5462) await trib(['reshard', seed, ...back, '--yes']);
   });
 
+  /** Lifts the limit that the plan has kept. */
+  const resume = async (): Promise<void> => {
+    const resuming = startTrib(['resume', seed, '--yes']);
+    await until(async () => resuming.hasEnded || (await job()) !== undefined, 'the move to continue');
+    await trib(['pace', seed, '--rate', '0']);
+    expect(await resuming.ended).toMatchObject({ code: 0, stderr: '' });
+  };
   const job = async (): Promise<RunningJob | undefined> =>
     JSON.parse((await trib(['pace', seed, '--json'])).stdout).jobs[0];
   const words = (rate: number): string[] => [
@@ -57,8 +64,7 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
     await terminal.close();
     await until(() => !isRunning({ ...job, startId: '' }), 'the end of trib');
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
-    const resumed = await trib(['resume', seed, '--yes']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    await resume();
   });
 
   it('keys pause, continue and throttle the move, and Ctrl-C stops it', async () => {
@@ -92,8 +98,7 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
       130,
       expect.stringContaining(`To continue:\n  trib resume ${seed} --yes`),
     ]);
-    const resumed = await trib(['resume', seed, '--yes']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    await resume();
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
 });

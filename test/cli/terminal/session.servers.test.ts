@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { openTerminal, steady, type Terminal } from '../../helpers/programs/terminal.ts';
-import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
+import { type LiveCluster, startAlone, textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 
 /** Replaces counts that depend on when Ctrl-C arrived. */
@@ -62,9 +61,7 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
       `../../screens/${columns}/${name}.txt`,
     );
   const call = async (index: number, ...command: (string | number)[]): Promise<void> => {
-    const connection = await RawConnection.open(live.ports[index] ?? 0);
-    await connection.text(...command);
-    connection.close();
+    await textAt(live.ports[index] ?? 0, ...command);
   };
 
   it('checks a lone node and creates a cluster', async () => {

@@ -2,21 +2,13 @@ import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import {
-  dir,
-  expectServing,
-  interrupt,
-  isGone,
-  parent,
-  type UpData,
-  upDetached,
-  useSetUp,
-} from './local-cluster.shared.ts';
+import { dir, parent, useSetUp } from '../../operations/up/folder.shared.ts';
+import { expectServing, interrupt, isGone, type UpData, upDetached } from './local-cluster.shared.ts';
 
 useSetUp();
 
@@ -34,9 +26,7 @@ describe('trib up --keep', () => {
     const owners = await ownerPorts(port);
     const replies: string[] = [];
     for (let n = 0; n < 100; n++) {
-      const connection = await RawConnection.open(owners[keySlot(`key:${n}`)] ?? 0);
-      replies.push(await connection.text(...command(`key:${n}`)));
-      connection.close();
+      replies.push(await textAt(owners[keySlot(`key:${n}`)] ?? 0, ...command(`key:${n}`)));
     }
     return replies;
   }

@@ -1,22 +1,14 @@
-import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { trib, tribScript } from '../../helpers/programs/run.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { startTrib } from '../../helpers/programs/running-program.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import {
-  dir,
-  expectServing,
-  interrupt,
-  isGone,
-  parent,
-  type UpData,
-  upDetached,
-  useSetUp,
-} from './local-cluster.shared.ts';
+import { dir, parent, useSetUp } from '../../operations/up/folder.shared.ts';
+import { expectServing, interrupt, isGone, type UpData, upDetached } from './local-cluster.shared.ts';
 
 useSetUp();
 
@@ -67,26 +59,18 @@ describe('trib up --detach', () => {
 
 describe('trib up in the foreground', () => {
   it('reports a node that ends, and stops the cluster on SIGINT with exit code 130', async () => {
-    const child = spawn(process.execPath, [tribScript, 'up', '--port', '0', '--dir', dir], { stdio: 'pipe' });
-    let [stdout, stderr] = ['', ''];
-    child.stdout.on('data', (chunk) => {
-      stdout += chunk;
-    });
-    child.stderr.on('data', (chunk) => {
-      stderr += chunk;
-    });
-    const exitCode = new Promise<number | null>((resolve) => child.once('close', resolve));
-    await until(() => stdout.includes('To stop:    Ctrl-C'), 'the cluster');
+    const up = startTrib(['up', '--port', '0', '--dir', dir]);
+    await until(() => up.stdout.includes('To stop:    Ctrl-C'), 'the cluster');
     const { processes } = JSON.parse((await trib(['status', '--dir', dir, '--json'])).stdout) as UpData;
     const [first] = processes;
     if (first === undefined) throw new Error('no processes');
     process.kill(first.pid, 'SIGKILL');
     await until(
-      () => stderr.includes(`The node on port ${first.port} has exited (SIGKILL).`),
+      () => up.stderr.includes(`The node on port ${first.port} has exited (SIGKILL).`),
       'word of the end',
     );
-    child.kill('SIGINT');
-    expect(await exitCode).toBe(130);
+    up.signal('SIGINT');
+    expect((await up.ended).code).toBe(130);
     expect(processes.every(({ pid }) => isGone(pid))).toBe(true);
     expect(readdirSync(parent)).toEqual([]);
   });

@@ -6,7 +6,7 @@ import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { loadDataset, makeDataset, ownerPorts } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { byDefault, describeOn, type TestEngine, withFieldExpiry } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
@@ -15,14 +15,12 @@ import { type Servers, startServers, until } from '../../helpers/servers/servers
 const keyCount = Number(process.env['TRIB_KEYS'] ?? 10_000);
 const ofAllTypes = keyCount / 10;
 const strings = keyCount - ofAllTypes;
+/** The slots of the reshard and the weight of the added master. Moves under traffic take most of the time. */
+const [slots, weight] = process.env['TRIB_KEYS'] === undefined ? [300, 0.1] : [1000, 1];
+const nodeTimeoutMs = 2000;
 const seed = 20_261_218;
 /** MIGRATE sends the remaining time to live, so an expiry moves by the transfer time. */
 const driftMs = 5000;
-
-async function expectDone(...words: string[]): Promise<void> {
-  const { code, stdout, stderr } = await trib(words, { timeoutMs: 120_000 });
-  expect([words[0], code, stderr, code === 0 ? '' : stdout.slice(-2000)]).toEqual([words[0], 0, '', '']);
-}
 
 async function mastersOf(address: string): Promise<number[]> {
   const { stdout } = await trib(['info', address, '--json']);
@@ -74,9 +72,9 @@ async function operate(
 
   const traffic = startTraffic(port);
   await until(() => traffic.writes > 500, 'traffic');
-  await expectDone('reshard', first, '--from', second, '--to', first, '--slots', '1000', '--yes');
+  await expectDone('reshard', first, '--from', second, '--to', first, '--slots', String(slots), '--yes');
   await expectDone('add-node', added, first);
-  await expectDone('rebalance', first, '--use-empty-masters', '--yes');
+  await expectDone('rebalance', first, '--use-empty-masters', '--weight', `${added}=${weight}`, '--yes');
   await expectDone('drain', first, added, '--yes');
   await expectDone('replace-node', first, second, replacement, '--yes');
   await expectDone('wait', first, '--for', 'ok,converged,replicas');
@@ -96,7 +94,7 @@ describeOn(byDefault('redis-server', 'redis-8.8'), (engine: TestEngine) => {
   it('A cluster is created, resharded, extended, balanced, drained, upgraded and failed over without losing a key', {
     timeout: timeoutMs,
   }, async () => {
-    const servers = await startServers(Array(8).fill(engine));
+    const servers = await startServers(Array(8).fill(engine), { nodeTimeoutMs });
     try {
       await operate(servers, [0], withFieldExpiry.includes(engine));
     } finally {
@@ -110,6 +108,7 @@ describeOn(['valkey-9'], () => {
     'All operations work with three databases',
     async () => {
       const servers = await startServers(Array(8).fill('valkey-9'), {
+        nodeTimeoutMs,
         directives: [['cluster-databases', '6']],
       });
       try {

@@ -10,7 +10,7 @@ import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { type LiveCluster, startCluster, textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
@@ -49,16 +49,10 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   }, 60_000);
   afterAll(() => live?.stop());
 
-  const call = async (port: number, ...words: (string | number)[]): Promise<string> => {
-    const connection = await RawConnection.open(port);
-    const reply = await connection.text(...words);
-    connection.close();
-    return reply;
-  };
   /** The master of a slot according to the first running node. */
   const ownerOf = async (slot: number): Promise<{ readonly id: string; readonly port: number }> => {
     for (const port of live.ports) {
-      const text = await call(port, 'CLUSTER', 'NODES').catch(() => '');
+      const text = await textAt(port, 'CLUSTER', 'NODES').catch(() => '');
       const owner = parseNodes(text).find(({ slots }) => SlotSet.fromRanges(slots).has(slot));
       if (owner !== undefined) return owner;
     }
@@ -67,7 +61,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   /** Number of slots of the master that owns this one. */
   const ownedWith = async (slot: number): Promise<number> => {
     const { port } = await ownerOf(slot);
-    const own = parseNodes(await call(port, 'CLUSTER', 'NODES')).find((line) => line.port === port);
+    const own = parseNodes(await textAt(port, 'CLUSTER', 'NODES')).find((line) => line.port === port);
     return SlotSet.fromRanges(own?.slots ?? []).size;
   };
   const reshard = (from: string, to: string, slots: number, by = 'atomic'): string[] => {
@@ -77,15 +71,15 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   };
   /** While the migration is held, the source sends everything but keeps the slots. */
   const hold = (port: number, held: boolean): Promise<string> =>
-    call(port, 'DEBUG', 'SLOTMIGRATION', 'PREVENT-PAUSE', held ? 1 : 0);
+    textAt(port, 'DEBUG', 'SLOTMIGRATION', 'PREVENT-PAUSE', held ? 1 : 0);
   const isHeld = (stdout: string): boolean => stdout.includes('"state":"waiting-to-pause"');
   const mastersNow = async (): Promise<number[]> => {
-    const lines = parseNodes(await call((await ownerOf(16_383)).port, 'CLUSTER', 'NODES'));
+    const lines = parseNodes(await textAt((await ownerOf(16_383)).port, 'CLUSTER', 'NODES'));
     return lines.filter(({ slots }) => slots.length > 0).map(({ port }) => port);
   };
 
   const flush = async (): Promise<void> => {
-    for (const port of await mastersNow()) await call(port, 'FLUSHALL');
+    for (const port of await mastersNow()) await textAt(port, 'FLUSHALL');
   };
   /** The content of each stream as seen by clients. Copies are made by commands, so their encoding differs. */
   const streams = async (): Promise<string[]> => {
@@ -118,8 +112,8 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const expireAtMs = Date.now() + 3_600_123;
     await loadAllTypesIntoCluster(source.port, 1000, expireAtMs, seed);
     const fieldKey = `{${tags[5]}}:fields`;
-    await call(source.port, 'HSET', fieldKey, 'brief', '1', 'lasting', '2');
-    await call(source.port, 'HPEXPIREAT', fieldKey, expireAtMs, 'FIELDS', 1, 'brief');
+    await textAt(source.port, 'HSET', fieldKey, 'brief', '1', 'lasting', '2');
+    await textAt(source.port, 'HPEXPIREAT', fieldKey, expireAtMs, 'FIELDS', 1, 'brief');
     const before = [await plainCopies(await mastersNow()), await streams()] as const;
     expect(before[0].size).toBeGreaterThan(890);
     expect(before[1].length).toBe(100);
@@ -167,7 +161,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     expect(ended.stderr).toContain('Cancelling the slot migrations.');
     expect(ended.stdout).not.toContain('"type":"slot-moved"');
     expect(ended.stdout).toMatch(/"type":"interrupted","left":\[\{"kind":"move-slots"/);
-    expect(await call(source.port, 'CLUSTER', 'GETSLOTMIGRATIONS')).not.toContain('waiting-to-pause');
+    expect(await textAt(source.port, 'CLUSTER', 'GETSLOTMIGRATIONS')).not.toContain('waiting-to-pause');
     const slot = Number(/"type":"interrupted".*?"first":(\d+)/.exec(ended.stdout)?.[1]);
     expect((await ownerOf(slot)).port).toBe(source.port);
     await hold(source.port, false);
@@ -210,7 +204,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
 
   it.each(['source', 'target'] as const)('Slots continue to move when the %s fails over', async (end) => {
     const ends = { source: await ownerOf(7500), target: await ownerOf(16_383) };
-    const lines = parseNodes(await call(ends.source.port, 'CLUSTER', 'NODES'));
+    const lines = parseNodes(await textAt(ends.source.port, 'CLUSTER', 'NODES'));
     const replica = lines.find(({ masterId }) => masterId === ends[end].id);
     await flush();
     await loadAllTypesIntoCluster(ends.source.port, 500, Date.now() + 3_600_000, seed);
@@ -223,8 +217,8 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const ran = await signalled(reshard(ends.source.id, ends.target.id, slots), 'SIGCONT', async (stdout) => {
       if (!isHeld(stdout)) return false;
       const port = replica?.port ?? 0;
-      await call(port, 'CLUSTER', 'FAILOVER');
-      await until(async () => (await call(port, 'ROLE')).startsWith('master'), 'the failover');
+      await textAt(port, 'CLUSTER', 'FAILOVER');
+      await until(async () => (await textAt(port, 'ROLE')).startsWith('master'), 'the failover');
       await hold(ends.source.port, false);
       return true;
     });

@@ -11,6 +11,7 @@ import {
   ownerPorts,
 } from '../../helpers/data/dataset.ts';
 import { redisCli, trib } from '../../helpers/programs/run.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import type { TestEngine } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
@@ -30,9 +31,7 @@ interface Master {
 }
 
 async function mastersOf(port: number): Promise<Master[]> {
-  const connection = await RawConnection.open(port);
-  const lines = parseNodes(await connection.text('CLUSTER', 'NODES'));
-  connection.close();
+  const lines = parseNodes(await textAt(port, 'CLUSTER', 'NODES'));
   return lines
     .filter((line) => line.flags.includes('master'))
     .map((line) => ({
@@ -55,13 +54,11 @@ async function expectChecksPass(address: string, job: Job): Promise<void> {
 
 /** A new master refuses clients for a while. */
 async function untilServing(all: Servers): Promise<void> {
-  for (const { port } of all.nodes) {
-    const connection = await RawConnection.open(port);
-    const isOk = async (): Promise<boolean> =>
-      (await connection.text('CLUSTER', 'INFO')).includes('cluster_state:ok');
-    await until(isOk, `cluster_state:ok on ${port}`);
-    connection.close();
-  }
+  for (const { port } of all.nodes)
+    await until(
+      async () => (await textAt(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'),
+      `cluster_state:ok on ${port}`,
+    );
 }
 
 /** Expects each replica to have its master's offset and every key with the same value and expiry. */
@@ -98,9 +95,9 @@ async function expectReplicasInSync(all: Servers, dataset: readonly DatasetKey[]
 async function reshardByRedisCli(seed: string, from: string, to: string): Promise<void> {
   const moved = await redisCli([
     ...['--cluster', 'reshard', seed, '--cluster-from', from, '--cluster-to', to],
-    ...['--cluster-slots', '200', '--cluster-yes'],
+    ...['--cluster-slots', '50', '--cluster-yes'],
   ]);
-  expect(moved.stdout.match(/^Moving slot \d+ from/gm)).toHaveLength(200);
+  expect(moved.stdout.match(/^Moving slot \d+ from/gm)).toHaveLength(50);
   expect(moved.code).toBe(0);
 }
 

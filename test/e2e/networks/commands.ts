@@ -6,7 +6,7 @@ import manifest from '../../../oclif.manifest.json' with { type: 'json' };
 import { nodeById } from '../../../src/cluster/topology.ts';
 import { type DatasetKey, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost } from '../../helpers/data/intact.ts';
-import { type Ran, trib } from '../../helpers/programs/run.ts';
+import { expectDone, type Ran } from '../../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, textsOf } from '../../helpers/servers/clusters.ts';
 import type { Standalone } from '../../helpers/servers/standalone.ts';
 
@@ -37,13 +37,6 @@ export interface Use {
   readonly afterSuccess: (ran: Ran) => Promise<unknown> | unknown;
 }
 
-/** Runs trib without a network in between, and expects success. */
-export const directly = async (...words: string[]): Promise<string> => {
-  const ran = await trib(words);
-  expect([ran.code, ran.stderr]).toEqual([0, '']);
-  return ran.stdout;
-};
-
 const home = ({ live }: Scene): string => live.addresses[0] ?? '';
 const port = ({ live }: Scene): number => live.ports[0] ?? 0;
 
@@ -67,7 +60,7 @@ async function fillSource({ source }: Scene): Promise<DatasetKey[]> {
 
 async function layoutFile(scene: Scene): Promise<string> {
   const file = join(scene.live.dir, 'cluster.yaml');
-  let text = await directly('export', home(scene));
+  let text = await expectDone('export', home(scene));
   for (const [index, address] of scene.live.addresses.entries())
     text = text.replaceAll(address, scene.addressOf(index));
   writeFileSync(file, text);
@@ -143,11 +136,11 @@ export const commands = {
     afterSuccess: ({ stdout }) => expect(stdout).toContain(`the same on ${members} nodes`),
   }),
   'set-timeout': ({ seeds, live }) => ({
-    words: ['set-timeout', seeds, '6789', '--yes'],
+    words: ['set-timeout', seeds, '3456', '--yes'],
     afterSuccess: async () =>
       expect(
         (await textsOf(live, 'CONFIG', 'GET', 'cluster-node-timeout')).filter((text) =>
-          text.includes('6789'),
+          text.includes('3456'),
         ),
       ).toHaveLength(members),
   }),
@@ -199,7 +192,7 @@ export const commands = {
     afterSuccess: async () => expect(await slotCounts(scene)).toEqual([5761, 5162, 5461]),
   }),
   async rebalance(scene) {
-    await directly('reshard', home(scene), ...move(scene), '--yes');
+    await expectDone('reshard', home(scene), ...move(scene), '--yes');
     return {
       words: ['rebalance', scene.seeds, '--yes'],
       afterSuccess: async () => expect((await slotCounts(scene)).sort()).toEqual([5461, 5461, 5462]),
@@ -218,7 +211,7 @@ export const commands = {
   },
   async apply(scene) {
     const file = join(scene.live.dir, 'plan.json');
-    await directly('reshard', home(scene), ...move(scene), '--dry-run', '--plan', file);
+    await expectDone('reshard', home(scene), ...move(scene), '--dry-run', '--plan', file);
     return {
       words: ['apply', file, scene.seeds, '--yes'],
       afterSuccess: async () => expect(await slotCounts(scene)).toEqual([5761, 5162, 5461]),
@@ -226,12 +219,12 @@ export const commands = {
   },
   backup: (scene) => ({
     words: ['backup', scene.seeds, join(scene.live.dir, 'backup')],
-    afterSuccess: () => directly('verify', home(scene), '--from', join(scene.live.dir, 'backup')),
+    afterSuccess: () => expectDone('verify', home(scene), '--from', join(scene.live.dir, 'backup')),
   }),
   async restore(scene) {
     const dir = join(scene.live.dir, 'backup');
-    await directly('backup', home(scene), dir);
-    await directly('call', home(scene), '--masters', 'FLUSHALL');
+    await expectDone('backup', home(scene), dir);
+    await expectDone('call', home(scene), '--masters', 'FLUSHALL');
     return {
       words: ['restore', dir, scene.seeds, '--yes'],
       afterSuccess: () => expectNothingLost(port(scene), scene.dataset),
@@ -255,7 +248,7 @@ export const commands = {
     };
   },
   async verify(scene) {
-    await directly('call', home(scene), '--masters', 'FLUSHALL');
+    await expectDone('call', home(scene), '--masters', 'FLUSHALL');
     await loadDataset(port(scene), await fillSource(scene));
     return {
       words: ['verify', scene.seeds, ...scene.from],

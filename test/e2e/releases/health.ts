@@ -1,19 +1,14 @@
 /** Verifies that servers have neither crashed nor restarted, and that replicas have the data of their masters. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 /** What the servers log for a signal, an assertion, a panic, and a command that fails on a replica. */
 const crash = /BUG REPORT|crashed by signal|ASSERTION FAILED|Guru Meditation|== CRITICAL ==/;
 
-async function ask(port: number, ...command: string[]): Promise<string> {
-  const connection = await RawConnection.open(port);
-  return connection.text(...command).finally(() => connection.close());
-}
-
 async function infoField(port: number, section: string, name: string): Promise<string | undefined> {
-  return new RegExp(`^${name}:(.*)\r$`, 'm').exec(await ask(port, 'INFO', section))?.[1];
+  return new RegExp(`^${name}:(.*)\r$`, 'm').exec(await textAt(port, 'INFO', section))?.[1];
 }
 
 /** Returns the run ID of each server by its port, or why it does not answer. */
@@ -38,7 +33,7 @@ export async function untilReplicated(ports: readonly number[]): Promise<void> {
       const master = await infoField(port, 'replication', 'master_port');
       if (master === undefined) return true;
       if ((await infoField(port, 'replication', 'master_link_status')) !== 'up') return false;
-      return (await ask(port, 'DEBUG', 'DIGEST')) === (await ask(Number(master), 'DEBUG', 'DIGEST'));
+      return (await textAt(port, 'DEBUG', 'DIGEST')) === (await textAt(Number(master), 'DEBUG', 'DIGEST'));
     };
     await until(isEqual, `the replica on ${port} to have the data of its master`);
   };

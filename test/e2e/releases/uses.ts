@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
-import { run, tribScript } from '../../helpers/programs/run.ts';
+import { expectDone, run, tribScript } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
 import { startSupervisor } from '../../helpers/programs/supervisor.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { directly, roleOf, type Use } from '../networks/commands.ts';
+import { roleOf, type Use } from '../networks/commands.ts';
 import { queueOf } from './applications.ts';
 import { fullSlots, type Site, second, tagOf } from './site.ts';
 
@@ -152,6 +152,6 @@ export async function restartNodes(site: Site): Promise<Use> {
 export const after =
   (prepare: string | ((site: Site) => Promise<unknown>), use: (site: Site) => Use | Promise<Use>) =>
   async (site: Site): Promise<Use> => {
-    await (typeof prepare === 'string' ? directly(...wordsOf(site, prepare)) : prepare(site));
+    await (typeof prepare === 'string' ? expectDone(...wordsOf(site, prepare)) : prepare(site));
     return use(site);
   };

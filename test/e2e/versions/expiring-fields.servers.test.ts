@@ -5,14 +5,9 @@ import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { LATER, run } from '../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone } from '../../helpers/programs/run.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { startServers } from '../../helpers/servers/servers.ts';
-
-async function expectDone(...words: string[]): Promise<void> {
-  const { code, stdout, stderr } = await trib(words, { timeoutMs: 60_000 });
-  expect([words[0], code, stderr, code === 0 ? '' : stdout.slice(-2000)]).toEqual([words[0], 0, '', '']);
-}
 
 /** Makes hashes in all slots, half of them with a field that expires. */
 async function fill(seedPort: number): Promise<void> {

@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Engine } from '../../../src/local/engine.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { expectUndisturbed } from '../../helpers/data/intact.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone } from '../../helpers/programs/run.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
@@ -20,20 +20,13 @@ afterEach(async () => {
   servers = undefined;
 });
 
-async function done(...words: string[]): Promise<void> {
-  const ran = await trib(words);
-  expect([ran.code, ran.stderr], words.join(' ')).toEqual([0, '']);
-}
-
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
 
 /** The address of a replica's master, as the replica reports it. */
 async function masterOf(replica: string): Promise<string> {
-  const connection = await RawConnection.open(portOf(replica));
-  const [role, host, port] = (await connection.call('ROLE')) as unknown[];
-  connection.close();
-  expect(String(role)).toBe('slave');
-  return `${String(host)}:${String(port)}`;
+  const [role, host, port] = (await textAt(portOf(replica), 'ROLE')).split(',');
+  expect(role).toBe('slave');
+  return `${host}:${port}`;
 }
 
 async function mastersOf(address: string): Promise<number[]> {
@@ -44,7 +37,7 @@ async function mastersOf(address: string): Promise<number[]> {
 async function replaceEach(old: readonly string[], young: readonly string[]): Promise<void> {
   for (const [index, address] of old.entries()) {
     const [seat = ''] = index === 0 ? old.slice(1) : young;
-    await done('replace-node', seat, address, young[index] ?? '', '--yes');
+    await expectDone('replace-node', seat, address, young[index] ?? '', '--yes');
   }
 }
 
@@ -54,12 +47,12 @@ async function outgrow(old: readonly string[], young: readonly string[]): Promis
   const masters = old.slice(0, 3);
   for (const [index, master] of masters.entries()) {
     for (const replica of young.slice(2 * index, 2 * index + 2))
-      await done('add-node', replica, seat, '--replica', '--master-id', master);
+      await expectDone('add-node', replica, seat, '--replica', '--master-id', master);
   }
-  await done('wait', seat, '--for', 'ok,converged,replicas');
-  for (const index of masters.keys()) await done('failover', seat, young[2 * index] ?? '');
+  await expectDone('wait', seat, '--for', 'ok,converged,replicas');
+  for (const index of masters.keys()) await expectDone('failover', seat, young[2 * index] ?? '');
   const [stays = ''] = young;
-  for (const address of old) await done('del-node', stays, address, '--yes');
+  for (const address of old) await expectDone('del-node', stays, address, '--yes');
   for (const index of masters.keys())
     expect(await masterOf(young[2 * index + 1] ?? '')).toBe(young[2 * index]);
 }
@@ -67,16 +60,14 @@ async function outgrow(old: readonly string[], young: readonly string[]): Promis
 /** Expects a healthy cluster of exactly these nodes, which the others have forgotten. */
 async function expectMoved(old: readonly string[], young: readonly string[]): Promise<number[]> {
   const [seat = ''] = young;
-  await done('wait', seat, '--for', 'ok,converged,replicas');
-  await done('check', seat);
+  await expectDone('wait', seat, '--for', 'ok,converged,replicas');
+  await expectDone('check', seat);
   const masters = await mastersOf(seat);
   expect(masters).toHaveLength(3);
   expect(masters.filter((port) => !young.includes(`127.0.0.1:${port}`))).toEqual([]);
   for (const address of old) {
-    const connection = await RawConnection.open(portOf(address));
-    expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_known_nodes:1\r');
-    expect(await connection.text('DBSIZE')).toBe('0');
-    connection.close();
+    expect(await textAt(portOf(address), 'CLUSTER', 'INFO')).toContain('cluster_known_nodes:1\r');
+    expect(await textAt(portOf(address), 'DBSIZE')).toBe('0');
   }
   return masters;
 }
@@ -85,15 +76,13 @@ describe('Replacing all nodes of a cluster', needs('redis-server'), () => {
   it('moves it from bundled nodes to redis-servers and back under traffic, without losing or corrupting a key', async () => {
     const all = await startServers(
       [...Array<Engine>(6).fill('bundled'), ...Array<Engine>(6).fill('redis-server')],
-      {
-        nodeTimeoutMs: 3000,
-      },
+      { nodeTimeoutMs: 1500 },
     );
     servers = all;
     const [bundled, real] = [all.addresses.slice(0, 6), all.addresses.slice(6)];
     const [first = ''] = bundled;
-    await done('create', ...bundled, '--replicas', '1', '--yes');
-    await done('wait', first, '--for', 'ok,converged,replicas');
+    await expectDone('create', ...bundled, '--replicas', '1', '--yes');
+    await expectDone('wait', first, '--for', 'ok,converged,replicas');
     await loadAllTypesIntoCluster(portOf(first), keyCount, Date.now() + 3_600_000, seed);
     const before = await copiesOn(await mastersOf(first));
     expect(before.size).toBe(keyCount);

@@ -12,6 +12,8 @@ const seed = 20_261_219;
 const keyCount = 5000;
 /** Two masters with a replica each: a failover then needs the votes of both, the old and the new one. */
 const nodeCount = 4;
+/** A new node takes over only after its node timeout. */
+const nodeTimeoutMs = 1500;
 
 interface Member {
   readonly address: string;
@@ -64,7 +66,7 @@ for (const [from, ...steps] of ways) {
             engine: from,
             replicas: 1,
             processes: true,
-            nodeTimeoutMs: 5000,
+            nodeTimeoutMs,
           });
           running.push(old);
           const port = old.nodes[0]?.port ?? 0;
@@ -74,7 +76,7 @@ for (const [from, ...steps] of ways) {
           await until(() => traffic.writes > 200, 'traffic');
           let member = old.addresses[0] ?? '';
           for (const server of steps) {
-            const fresh = await startServers(Array(nodeCount).fill(server));
+            const fresh = await startServers(Array(nodeCount).fill(server), { nodeTimeoutMs });
             running.push(fresh);
             member = await upgrade(member, fresh.addresses);
             expect((await membersOf(member)).map(({ address }) => address).sort()).toEqual(

@@ -6,26 +6,12 @@ import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.t
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
+import { expectToStay, knows, refusalOf } from './membership.shared.ts';
 
 simulated();
 
 let live: LiveCluster;
 afterEach(() => live?.stop());
-
-/** Several node timeouts, in which a removed node must not return. */
-const quietMs = 2500;
-
-async function knows(index: number, id: string): Promise<boolean> {
-  return (await live.linesOf(index)).some((line) => line.includes(id));
-}
-
-async function expectToStayAway(id: string, ...others: number[]): Promise<void> {
-  const endMs = performance.now() + quietMs;
-  while (performance.now() < endMs) {
-    expect(await Promise.all(others.map((index) => knows(index, id)))).toEqual(others.map(() => false));
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
 
 describeOnRedis7('trib del-node', (redis7) => {
   if (runsSlowTests(redis7.engine))
@@ -57,7 +43,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       expect(await live.linesOf(6)).toHaveLength(1);
       // The removed node closes the connections of its clients.
       await expect(client.call('PING')).rejects.toThrow('closed');
-      await expectToStayAway(live.idOf(6), 0, 1, 2, 3, 4, 5, 7);
+      await expectToStay(live, live.idOf(6), 'away', [0, 1, 2, 3, 4, 5, 7]);
     });
 
   if (runsSlowTests(redis7.engine))
@@ -73,7 +59,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       const removed = await trib(['del-node', seed, live.idOf(3), '--yes']);
       expect([removed.code, removed.stderr]).toEqual([0, '']);
       expect(removed.stdout).not.toContain('CLUSTER RESET');
-      expect(await Promise.all([0, 1, 2].map((index) => knows(index, live.idOf(3))))).toEqual([
+      expect(await Promise.all([0, 1, 2].map((index) => knows(live, index, live.idOf(3))))).toEqual([
         false,
         false,
         false,
@@ -95,12 +81,7 @@ describeOnRedis7('trib del-node', (redis7) => {
   it('refuses data loss and invalid input, and changes nothing', async () => {
     live = await startCluster(3, { ...redis7, spares: 1 });
     const [seed = ''] = live.addresses;
-    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
-      const before = await live.fingerprint(0, 1, 2, 3);
-      const refused = await trib(words);
-      expect(await live.fingerprint(0, 1, 2, 3)).toBe(before);
-      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
-    };
+    const refusal = (...words: string[]) => refusalOf(live, [0, 1, 2, 3], words);
     expect(await refusal('del-node', seed, live.idOf(1), '--yes')).toEqual([
       5,
       '[ERR] Node 127.0.0.1:7002 is not empty! Reshard data away and try again.',

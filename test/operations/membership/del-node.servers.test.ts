@@ -9,33 +9,10 @@ import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/c
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { expectToStay } from './membership.shared.ts';
 
 let live: LiveCluster;
 afterEach(() => live?.stop());
-
-/** Several node timeouts, in which a removed node must not return. */
-const quietMs = 2500;
-
-async function knows(index: number, id: string): Promise<boolean> {
-  return (await live.linesOf(index)).some((line) => line.includes(id));
-}
-
-async function expectToStayAway(id: string, ...others: number[]): Promise<void> {
-  const endMs = performance.now() + quietMs;
-  while (performance.now() < endMs) {
-    expect(await Promise.all(others.map((index) => knows(index, id)))).toEqual(others.map(() => false));
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
-
-async function expectToStay(port: number, ...others: number[]): Promise<void> {
-  const endMs = performance.now() + quietMs;
-  while (performance.now() < endMs) {
-    const views = await Promise.all(others.map(async (index) => (await live.linesOf(index)).join('\n')));
-    for (const view of views) expect(view).toContain(`127.0.0.1:${port}@`);
-    await new Promise((resolve) => setTimeout(resolve, 100));
-  }
-}
 
 describeOnRedis7(
   'trib del-node',
@@ -55,7 +32,16 @@ describeOnRedis7(
       const [replica] = replicasOf(before, live.idOf(0));
       const copies = await countCopies(live);
       // HOST:PORT is the node to remove.
-      const removed = await trib(['del-node', seed, live.idOf(0), '--drain', '--yes', '--json']);
+      const removed = await trib([
+        'del-node',
+        seed,
+        live.idOf(0),
+        '--drain',
+        '--yes',
+        '--json',
+        '--max-load',
+        '100',
+      ]);
       expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
       expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
       await expectUndisturbed(traffic);
@@ -93,10 +79,10 @@ describeOn(allEngines, (engine) => {
     await expectNothingLost(live.ports[1] ?? 0, dataset);
     expect((await live.topology(1)).nodes).toHaveLength(3);
     expect(await live.linesOf(0)).toHaveLength(1);
-    await expectToStayAway(live.idOf(0), 1, 2, 3);
+    await expectToStay(live, live.idOf(0), 'away', [1, 2, 3]);
     // It can be added again at once, and stays.
     const added = await trib(['add-node', live.addresses[0] ?? '', seed]);
     expect([added.code, added.stderr]).toEqual([0, '']);
-    await expectToStay(live.ports[0] ?? 0, 1, 2, 3);
+    await expectToStay(live, `${live.addresses[0]}@`, 'known', [1, 2, 3]);
   });
 });

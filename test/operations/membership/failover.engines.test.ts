@@ -5,6 +5,7 @@ import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.t
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
+import { refusalOf } from './membership.shared.ts';
 
 simulated();
 
@@ -41,12 +42,7 @@ describeOnRedis7('trib failover', (redis7) => {
         expect.stringContaining(`slave ${live.idOf(replica)}`),
       ]);
     }
-    const refusal = async (...words: string[]): Promise<[number | null, string]> => {
-      const before = await live.fingerprint(1, 2);
-      const refused = await trib(['failover', ...words]);
-      expect(await live.fingerprint(1, 2)).toBe(before);
-      return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
-    };
+    const refusal = (...words: string[]) => refusalOf(live, [1, 2], ['failover', ...words]);
     expect(await refusal(seed, live.idOf(1))).toEqual([
       2,
       '127.0.0.1:7002 is a master; name the replica to promote.',

@@ -1,5 +1,3 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,6 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { startProgram } from '../../helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
 import { simulated } from '../../sim/world/vitest.ts';
@@ -21,6 +20,7 @@ async function timeoutOf(index: number): Promise<string> {
 }
 
 describeOnRedis7('trib set-timeout', (redis7) => {
+  if (redis7.engine === 'bundled') simulated();
   it('prints the lines of redis-cli, and reports nodes that cannot save the timeout', async () => {
     live = await startCluster(3, redis7);
     const [seed = ''] = live.addresses;
@@ -87,7 +87,7 @@ describe('trib set-timeout with configuration files', () => {
       ];
       writeFileSync(file, `${lines.join('\n')}\n`);
       const [name = '', ...words] = program;
-      const child = spawn(name, [...words, file], { cwd: dir, stdio: 'ignore' });
+      const child = startProgram(name, [...words, file], { cwd: dir });
       try {
         const address = `127.0.0.1:${port}`;
         expect((await trib(['wait', address, '--for', 'converged'])).code).toBe(0);
@@ -95,9 +95,8 @@ describe('trib set-timeout with configuration files', () => {
         expect([set.code, set.stderr, set.stdout]).toEqual([0, '', expect.not.stringContaining('[WARNING]')]);
         expect(readFileSync(file, 'utf8')).toContain('cluster-node-timeout 4000');
       } finally {
-        const ended = once(child, 'exit');
-        child.kill('SIGKILL');
-        await ended;
+        child.signal('SIGKILL');
+        await child.ended;
         rmSync(dir, { recursive: true, force: true });
       }
     });

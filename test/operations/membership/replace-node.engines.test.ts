@@ -9,6 +9,7 @@ import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
+import { refusalOf } from './membership.shared.ts';
 
 simulated();
 
@@ -71,12 +72,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
         directives: [['cluster-require-full-coverage', 'no']],
       });
       const [seed = '', , , spare = ''] = live.addresses;
-      const refusal = async (...words: string[]): Promise<[number | null, string]> => {
-        const before = await live.fingerprint(0, 1, 3);
-        const refused = await trib(['replace-node', ...words, '--yes']);
-        expect(await live.fingerprint(0, 1, 3)).toBe(before);
-        return [refused.code, live.normalise(refused.stderr).split('\n')[0] ?? ''];
-      };
+      const refusal = (...words: string[]) => refusalOf(live, [0, 1, 3], ['replace-node', ...words, '--yes']);
       expect(await refusal(seed, live.idOf(0))).toEqual([2, 'Expected OLD_NODE and NEW_HOST:PORT.']);
       expect(await refusal(seed, 'ffff', spare)).toEqual([2, 'No node of the cluster matches "ffff".']);
       expect(await refusal(seed, live.idOf(0), '127.0.0.1:1')).toEqual([

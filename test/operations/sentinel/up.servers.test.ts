@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
-import { dir, useSetUp } from './up.shared.ts';
+import { dir, useSetUp } from '../up/folder.shared.ts';
 
 useSetUp();
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { trib } from '../../helpers/programs/run.ts';
-import { dir, useSetUp } from './up.shared.ts';
+import { dir, useSetUp } from '../up/folder.shared.ts';
 
 useSetUp();
 

@@ -3,19 +3,15 @@ import { delimiter, dirname, relative } from 'node:path';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../src/core/clock.ts';
 import { killProcesses } from '../../../src/local/process.ts';
-import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { signalled, trib } from '../../helpers/programs/run.ts';
+import { textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn, needs, programOf } from '../../helpers/servers/engines.ts';
-import { dir, nodes, succeed, upWords, useSetUp } from './again.shared.ts';
+import { nodes, succeed, upWords } from './again.shared.ts';
+import { dir, useSetUp } from './folder.shared.ts';
 
 useSetUp();
 const portOf = (index: number): number => nodes()[index]?.port ?? 0;
-
-async function ask(index: number, ...command: string[]): Promise<string> {
-  const connection = await RawConnection.open(portOf(index));
-  return connection.text(...command).finally(() => connection.close());
-}
 
 describeOn(['bundled', 'valkey-9'], (server) => {
   const engine = server === 'bundled' ? server : relative('.', programOf(server));
@@ -45,9 +41,9 @@ it('restarts a master of valkey-server after its Sentinels have replaced it', ne
   const env = { PATH: dirname(programOf('valkey-9')) + delimiter + process.env['PATH'] };
   const words = upWords('--sentinel', '--engine', 'valkey-server', '--json');
   expect(JSON.parse((await trib(words, { env })).stdout).engine).toBe('valkey-server');
-  await ask(0, 'SET', 'a', '1');
+  await textAt(portOf(0), 'SET', 'a', '1');
   await succeed('wait', `127.0.0.1:${portOf(2)}`, '--for', 'replicas');
   await killProcesses(nodes().slice(0, 1), systemClock);
   expect(await trib(words, { env })).toMatchObject({ code: 0 });
-  expect([await ask(0, 'GET', 'a'), await ask(1, 'GET', 'a')]).toEqual(['1', '1']);
+  expect([await textAt(portOf(0), 'GET', 'a'), await textAt(portOf(1), 'GET', 'a')]).toEqual(['1', '1']);
 });

@@ -1,12 +1,6 @@
-/** What the tests of again.*test.ts share. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { afterEach, beforeEach } from 'vitest';
 import { readState } from '../../../src/local/state.ts';
-import { outputOf, trib, tribScript } from '../../helpers/programs/run.ts';
-
-export let dir: string;
+import { outputOf, tribScript } from '../../helpers/programs/run.ts';
+import { dir } from './folder.shared.ts';
 
 export const succeed = (...words: string[]): Promise<string> =>
   outputOf(process.execPath, [tribScript, ...words]);
@@ -22,13 +16,3 @@ export const upWords = (...words: string[]): string[] => [
   ...words,
 ];
 export const nodes = () => readState(dir)?.nodes ?? [];
-
-export function useSetUp(): void {
-  beforeEach(() => {
-    dir = join(mkdtempSync(join(tmpdir(), 'trib-test-')), 'cluster');
-  });
-  afterEach(async () => {
-    if (existsSync(dir)) await trib(['down', '--dir', dir, '--purge']);
-    rmSync(dirname(dir), { recursive: true, force: true });
-  });
-}

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { isRunning } from '../../../src/local/process.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import { dir, nodes, succeed, upWords, useSetUp } from './again.shared.ts';
+import { nodes, succeed, upWords } from './again.shared.ts';
+import { dir, useSetUp } from './folder.shared.ts';
 
 useSetUp();
 

@@ -1,28 +1,23 @@
-import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { trib, tribScript } from '../../helpers/programs/run.ts';
+import { trib } from '../../helpers/programs/run.ts';
+import { startTrib } from '../../helpers/programs/running-program.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { dir, parent, password, up, useSetUp } from './guarded-up.shared.ts';
+import { dir, parent, useSetUp } from './folder.shared.ts';
+import { password, up } from './guarded-up.shared.ts';
 
 useSetUp();
 
 describe('trib up in the foreground', () => {
   it('hides the password of --pass from the process list', async () => {
-    const args = [tribScript, 'up', '--port', '0', '--dir', dir, '--replicas', '0', '--pass', password];
-    const child = spawn(process.execPath, args, { stdio: 'pipe' });
-    let stdout = '';
-    child.stdout.on('data', (chunk) => {
-      stdout += chunk;
-    });
-    const ended = new Promise((resolve) => child.once('close', resolve));
-    await until(() => stdout.includes('To stop:    Ctrl-C'), 'the cluster');
-    const commandLine = `/proc/${child.pid}/cmdline`;
+    const running = startTrib(['up', '--port', '0', '--dir', dir, '--replicas', '0', '--pass', password]);
+    await until(() => running.stdout.includes('To stop:    Ctrl-C'), 'the cluster');
+    const commandLine = `/proc/${running.pid}/cmdline`;
     if (existsSync(commandLine)) expect(readFileSync(commandLine, 'latin1')).not.toContain('hunter2');
-    child.kill('SIGINT');
-    expect(await ended).toBe(130);
-    expect(stdout).not.toContain('hunter2');
+    running.signal('SIGINT');
+    expect((await running.ended).code).toBe(130);
+    expect(running.stdout).not.toContain('hunter2');
     expect(readdirSync(parent)).toEqual([]);
   });
 });

@@ -10,7 +10,8 @@ import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { redisCli, trib } from '../../helpers/programs/run.ts';
 import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { dir, parent, password, type UpData, up, useSetUp } from './guarded-up.shared.ts';
+import { dir, parent, useSetUp } from './folder.shared.ts';
+import { password, type UpData, up } from './guarded-up.shared.ts';
 
 const env = { REDISCLI_AUTH: password };
 

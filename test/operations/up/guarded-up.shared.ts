@@ -1,15 +1,9 @@
-/** What the tests of guarded-flags.servers.test.ts and guarded-up.servers.test.ts share. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, expect } from 'vitest';
+import { expect } from 'vitest';
 import type { TlsFiles } from '../../../src/local/tls.ts';
 import { trib } from '../../helpers/programs/run.ts';
+import { dir } from './folder.shared.ts';
 
 export const password = `hunter2 is "secret"`;
-
-export let parent: string;
-export let dir: string;
 
 export interface UpData {
   readonly user?: string;
@@ -27,15 +21,4 @@ export async function up(
   expect([ran.code, ran.stderr]).toEqual([0, '']);
   expect(ran.stdout).not.toContain('hunter2');
   return JSON.parse(ran.stdout) as UpData;
-}
-
-export function useSetUp(): void {
-  beforeEach(() => {
-    parent = mkdtempSync(join(tmpdir(), 'trib-test-'));
-    dir = join(parent, 'cluster');
-  });
-  afterEach(async () => {
-    if (existsSync(join(dir, 'cluster.json'))) await trib(['down', '--dir', dir, '--purge']);
-    rmSync(parent, { recursive: true, force: true });
-  });
 }
