@@ -46,15 +46,15 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
     it('reports a single slot with all the load and shows it in the map', async () => {
       const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
       try {
-        const done = await trib(['rebalance', first, '--by', 'cpu', '--measure', '300ms']);
+        const done = await trib(['rebalance', first, '--by', 'cpu', '--measure', '1']);
         expect([done.code, done.stderr]).toEqual([0, '']);
         expect(done.stdout).toContain(`Slot ${slots[0]} alone has 100% of the load`);
         expect((await slotCountsOf(live)).sort()).toEqual([5461, 5461, 5462]);
-        const { stdout } = await trib(['slots', first, '--heat', '--measure', '300ms', '--json']);
+        const { stdout } = await trib(['slots', first, '--heat', '--measure', '1', '--json']);
         const [hottest] = JSON.parse(stdout).slots;
         expect(hottest).toMatchObject({ slot: slots[0] });
         expect(hottest.cpuUsecPerSecond).toBeGreaterThan(0);
-        const map = await trib(['slots', first, '--heat', '--measure', '300ms']);
+        const map = await trib(['slots', first, '--heat', '--measure', '1']);
         expect(map.stdout).toMatch(new RegExp(`^ *${slots[0]}  ${first}  .*% CPU, 100% of all load`, 'm'));
       } finally {
         await stop();

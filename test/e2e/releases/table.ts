@@ -60,7 +60,7 @@ const reading: readonly Row[] = [
   row('info', 0, commands.info),
   row('nodes', 0, commands.nodes),
   row('slots', 0, commands.slots),
-  row('slots --heat', showsHeat, after(countLoad, line('slots CLUSTER --heat --measure 300ms'))),
+  row('slots --heat', showsHeat, after(countLoad, line('slots CLUSTER --heat --measure 1s'))),
   row('wait', 0, commands.wait),
   row('watch --once', 0, commands.watch),
   row('pace', 0, commands.pace),
