@@ -25,7 +25,7 @@ const searches = {
   },
   cutovers: {
     does: 'lets 300 operators sync, cut over, release and go back under faults, and looks for undone writes',
-    args: '[RUNS [SEED [SOURCE TARGET [AT_ONCE]]]]',
+    args: '[RUNS [SEED [packets|twice]]]',
   },
   elections: {
     does: 'runs the state machines of the cluster bus and of Sentinel through failures',
@@ -128,7 +128,7 @@ const searches = {
   },
   sync: {
     does: 'syncs 200 clusters under writes, failovers, reshards and kill -9, and compares both sides',
-    args: '[RUNS [SEED [SOURCE TARGET]]]',
+    args: '[RUNS [SEED [packets|twice]]]',
   },
 };
 

@@ -1,5 +1,4 @@
 /** Reads all data of a cluster or server with the commands of each type. Shares no code with `trib verify`. */
-import { createHash } from 'node:crypto';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import type { Words } from './client.ts';
 
@@ -12,7 +11,7 @@ export async function differences(source: Nodes, target: Nodes): Promise<string[
   const [wanted, found] = [await contentsOf(source), await contentsOf(target)];
   return [...new Set([...wanted.keys(), ...found.keys()])]
     .filter((name) => wanted.get(name) !== found.get(name))
-    .map((name) => `${name}: ${wanted.get(name)} / ${found.get(name)}`);
+    .map((name) => `${name}: ${wanted.get(name)?.slice(0, 600)} / ${found.get(name)?.slice(0, 600)}`);
 }
 
 export async function contentsOf(nodes: Nodes): Promise<Map<string, string>> {
@@ -46,8 +45,7 @@ async function keysOn(connection: RawConnection): Promise<[string, string][]> {
   const entries = keys.map(async (key): Promise<[string, string][]> => {
     const type = String(await ask('TYPE', key));
     const value = JSON.stringify(await valueAt(key, type, ask));
-    const hash = createHash('sha256').update(value).digest('hex');
-    const text = `${type} ${await expiryOf(key, connection)} ${value.slice(0, 600)} ${hash.slice(0, 16)}`;
+    const text = `${type} ${await expiryOf(key, connection)} ${value}`;
     return value === '[]' ? [] : [[key.toString('latin1'), text]];
   });
   return (await Promise.all(entries)).flat();

@@ -2,6 +2,7 @@
 import type { Random } from '../../src/core/random.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { loopback, type Quality } from '../sim/world/network.ts';
 import { infoOf } from './scene.ts';
 
 /** Lets replicas take over soon, and stay with their masters. */
@@ -10,6 +11,14 @@ export const quickFailovers = {
   'cluster-replica-validity-factor': '0',
   'cluster-allow-replica-migration': 'no',
 };
+
+/** One machine, one data centre, two of them, and a network that stalls. */
+export const qualities: readonly Quality[] = [
+  loopback,
+  { latencyMs: 0.2, late: 5, split: 50 },
+  { latencyMs: 2, late: 0, split: 10 },
+  { latencyMs: 0.5, late: 30, split: 300 },
+];
 
 export function pick<T>(items: readonly T[], random: Random): T {
   return items[random.below(items.length)] as T;

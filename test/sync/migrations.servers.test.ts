@@ -1,9 +1,10 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFailed } from 'vitest';
 import { hasTurn, needs, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { trySeed } from '../sim/world/seeds.ts';
 import { contentsOf } from './contents.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
-import { searchSync } from './search.ts';
+import { searchSync, syncUnderFaults } from './search.ts';
 import { Writers } from './writers.ts';
 
 const seed = 1;
@@ -13,6 +14,10 @@ const pairs: readonly Engines[] = [
   ['valkey-9', 'redis-8.8'],
   ['redis-6.2', 'valkey-9'],
 ];
+
+it(`moves three shards to five through simulated faults (seed ${seed})`, async () => {
+  await trySeed(syncUnderFaults, seed);
+});
 
 for (const engines of pairs) {
   const isServer = engines[0] === 'redis-6.2';
@@ -47,7 +52,6 @@ for (const engines of pairs) {
   if (isServer) continue;
   if (runs(0))
     it(`moves ${title} through faults (seed ${seed})`, needs(...engines), async () => {
-      const { violations, log } = await searchSync(seed, engines);
-      expect(violations, log.join('\n')).toEqual([]);
+      await searchSync(seed, engines, (line) => onTestFailed(() => console.info(line)));
     });
 }

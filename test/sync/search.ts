@@ -2,12 +2,14 @@
  * One seed of the search: `trib sync` runs as a process from three shards to five while clients write and faults hit
  * both sides and trib itself. After the cutover, both sides must be equal.
  */
+import { deepStrictEqual } from 'node:assert';
 import { type Random, seededRandom } from '../../src/core/random.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { type RunningProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { crash, pick, quickFailovers, untilHealthy } from './faults.ts';
+import type { Counts, Scenario } from '../sim/world/seeds.ts';
+import { crash, pick, qualities, quickFailovers, untilHealthy } from './faults.ts';
 import { type Engines, fromCluster, handOver, moveSlots } from './scene.ts';
 import { Writers } from './writers.ts';
 
@@ -63,15 +65,16 @@ const onSource: Readonly<Record<string, Fault>> = {
   },
 };
 
-export interface Outcome {
-  readonly violations: readonly string[];
-  readonly log: readonly string[];
-  readonly writes: number;
-  /** How often trib asked for --replace-target, although nobody else writes to the target. */
-  readonly questions: number;
-}
+export const syncUnderFaults: Scenario = {
+  name: 'sync',
+  run(world, seed) {
+    world.network.quality = world.pick(qualities);
+    return searchSync(seed, ['bundled', 'bundled'], (line) => world.log(line));
+  },
+};
 
-export async function searchSync(seed: number, engines: Engines): Promise<Outcome> {
+/** Throws if trib has done something wrong. "questions": it asked for --replace-target, although nobody else writes to the target. */
+export async function searchSync(seed: number, engines: Engines, log: (line: string) => void): Promise<Counts> {
   const random = seededRandom(seed);
   const config = { 'repl-backlog-size': pick(['16kb', '10mb'], random), ...quickFailovers };
   await using scene = await fromCluster(
@@ -82,10 +85,8 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
   using writers = new Writers(scene.sourceNodes, seed);
   // Larger shards are copied from snapshots.
   await writers.start(pick([200, 3600], random));
-  const log: string[] = [];
-  const violations: string[] = [];
   // A shard may be flushed and fail over while trib is down, which looks like a loss.
-  const words = ['sync', ...scene.words, '--yes', '--state-dir', scene.dir, '--allow-data-loss'];
+  const words = ['sync', ...scene.words, '--yes', '--allow-data-loss'];
   let running: RunningProgram | undefined;
   let questions = 0;
   // trib may say that it cannot check a large key, but never that another client has written.
@@ -98,9 +99,8 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
     const hasEnded = running?.hasEnded;
     running?.signal('SIGKILL');
     const ended = await running?.ended;
-    if (hasEnded && !hasAsked(ended?.stderr)) violations.push('the sync ended by itself');
-    if (ended !== undefined) log.push(ended.stdout.replace(/^.*>>> Sync/s, 'Sync') + ended.stderr);
     running = undefined;
+    if (hasEnded && !hasAsked(ended?.stderr)) throw new Error(`the sync ended by itself:\n${ended?.stderr}`);
   };
   try {
     for (let faults = 0; faults < faultsPerSeed; faults++) {
@@ -123,7 +123,7 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
       const [name, fault] = pick(Object.entries(faultsOfSide), random);
       const [when, writes] = [pick(['before', 'during', 'never', 'never'], random), random.below(200)];
       const master = pick(scene[side].masters, random);
-      log.push(`${side} ${master.address}: ${name}; kill -9 of trib: ${when}`);
+      log(`${side} ${master.address}: ${name}; kill -9 of trib: ${when}`);
       if (when === 'before') await kill();
       await Promise.all([
         fault(scene[side], master, random, writers),
@@ -134,18 +134,14 @@ export async function searchSync(seed: number, engines: Engines): Promise<Outcom
     await writers.untilMore(random.below(200));
     await kill();
     const first = await trib([...words, '--cutover']);
-    const { code, stdout, stderr } = hasAsked(first.stderr) ? await trib([...words, '--cutover']) : first;
-    log.push(stdout + stderr);
-    if (code !== 0) throw new Error(`the cutover ended with ${code}`);
+    const { code, stderr } = hasAsked(first.stderr) ? await trib([...words, '--cutover']) : first;
+    if (code !== 0) throw new Error(`the cutover ended with ${code}:\n${stderr}`);
     await until(() => writers.refused > 0, 'the source to refuse a write');
     await writers.stop();
-    violations.push(...(await scene.differences()).slice(0, 5));
-    violations.push(
-      ...(await scene.verify()).differences.slice(0, 5).map(({ name, kind }) => `verify: ${name} ${kind}`),
-    );
-  } catch (error) {
-    violations.push(String(error));
-    await kill();
+    deepStrictEqual((await scene.differences()).slice(0, 5), []);
+    deepStrictEqual((await scene.verify()).differences.slice(0, 5), []);
+  } finally {
+    running?.signal('SIGKILL');
   }
-  return { violations, log, writes: writers.writes, questions };
+  return { writes: writers.writes, questions };
 }

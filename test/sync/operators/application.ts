@@ -1,7 +1,6 @@
 /** The applications of one side. Each write leaves a unique mark in its key, by which it can be found again. */
-import type { Random } from '../../../src/core/random.ts';
+import type { World } from '../../sim/world/world.ts';
 import { Client, type Words } from '../client.ts';
-import { pick } from '../faults.ts';
 import { type Contents, type Fault, keysOf, type Side } from './side.ts';
 
 const additions: Readonly<Record<string, (key: string, mark: string) => Words>> = {
@@ -10,23 +9,34 @@ const additions: Readonly<Record<string, (key: string, mark: string) => Words>> 
   hash: (key, mark) => ['HSET', key, mark, 1],
   set: (key, mark) => ['SADD', key, mark],
   zset: (key, mark) => ['ZADD', key, 1, mark],
+  stream: (key, mark) => ['XADD', key, '*', mark, 1],
 };
 
-export const allKeys = ['a', 'b'].flatMap((prefix) =>
-  ['string', ...Object.keys(additions)].flatMap((type, at) =>
-    [0, 1].map((copy) => `${prefix}:${type}:${2 * at + copy}`),
-  ),
-);
+export const allTypes = ['string', 'stream', ...Object.keys(additions)];
+
+export function keysWith(types: readonly string[]): string[] {
+  return ['a', 'b'].flatMap((prefix) =>
+    types.flatMap((type, at) => [0, 1].map((copy) => `${prefix}:${type}:${2 * at + copy}`)),
+  );
+}
+
+type Kind = 'add' | 'change' | 'delete' | 'expire';
+
+const usualKinds: readonly Kind[] = ['add', 'add', 'change', 'change', 'delete', 'expire'];
 
 /** The mark of a deletion. */
 export const deleted = 'deleted';
 const isExpiry = (mark: string): boolean => mark.startsWith(' ');
-const inTenDaysMs = Date.now() + 10 * 86_400_000;
-let writes = 0;
+/** Long after the end of a simulation. */
+const farFutureMs = Date.UTC(2030, 0, 1);
 
 export interface Write {
   readonly key: string;
   readonly mark: string;
+  /** It is one of a consumer group. */
+  readonly isOfGroup: boolean;
+  readonly sentMs: number;
+  readonly acknowledgedMs: number;
 }
 
 export class Application {
@@ -35,30 +45,36 @@ export class Application {
   kept: Write[] = [];
   /** Keys that were written since a sync to this side last made them its own. */
   readonly touched = new Set<string>();
-  /** What else has happened since then. */
-  readonly events = new Set<string>();
   /** Until a sync has written here, a deleted key is like one that never existed. */
   wasTarget = false;
+  readonly #world: World;
+  /** The two applications count in steps of two, so that their marks differ. */
+  #writes: number;
 
-  constructor(side: Side) {
+  constructor(world: World, side: Side, firstMark: 0 | 1) {
+    this.#world = world;
     this.side = side;
+    this.#writes = firstMark;
   }
 
-  /** Writes once to each key, and returns what it did. */
-  async write(keys: readonly string[], random: Random, onlyAdds = false): Promise<string> {
+  /** Writes once to each key. */
+  async write(keys: readonly string[], kinds: readonly Kind[] = usualKinds): Promise<void> {
+    const world = this.#world;
     using client = new Client(this.side.nodes);
-    const done: string[] = [];
     for (const key of keys) {
-      const kind = onlyAdds ? 'add' : pick(['add', 'add', 'overwrite', 'delete', 'expire'] as const, random);
-      const { words, mark, replaces } = commandFor(kind, key);
-      const reply = await client.send(key, [words]);
-      done.push(words.join(' ') + (reply instanceof Error ? ` (${reply.message.split(' ')[0]})` : ''));
+      this.#writes += 2;
+      const { commands, mark, replaces } = commandsFor(world.pick(kinds), key, this.#writes);
+      const sentMs = world.scheduler.timeMs;
+      const reply = await client.send(key, commands);
+      const text = commands.map((words) => words.join(' ')).join(', ');
+      world.log(`on ${this.side.name}: ${text}${reply instanceof Error ? ` (${reply.message})` : ''}`);
       if (reply instanceof Error || reply === 0) continue;
       this.touched.add(key);
-      this.kept = this.kept.filter((old) => old.key !== key || !(old.mark === deleted || replaces(old.mark)));
-      if (mark !== deleted || this.wasTarget) this.kept.push({ key, mark });
+      this.forget((old) => old.key === key && (old.mark === deleted || replaces(old.mark)));
+      const times = { sentMs, acknowledgedMs: world.scheduler.timeMs };
+      if (mark !== deleted || this.wasTarget)
+        this.kept.push({ key, mark, isOfGroup: text.includes('XREADGROUP'), ...times });
     }
-    return done.join(', ');
   }
 
   /** Returns the writes that are gone, and forgets them. */
@@ -82,17 +98,30 @@ export class Application {
   }
 }
 
-function commandFor(
-  kind: 'add' | 'overwrite' | 'delete' | 'expire',
+function commandsFor(
+  kind: Kind,
   key: string,
-): { words: Words; mark: string; replaces: (mark: string) => boolean } {
+  count: number,
+): { commands: Words[]; mark: string; replaces: (mark: string) => boolean } {
   const type = key.split(':')[1] as string;
-  const mark = `<${++writes}>`;
+  const mark = `<${count}>`;
   // After a reshard, trib takes a difference of up to 5 s for the delay of MIGRATE.
-  const atMs = inTenDaysMs + writes * 10_000;
-  if (kind === 'delete') return { words: ['DEL', key], mark: deleted, replaces: () => true };
-  if (kind === 'expire') return { words: ['PEXPIREAT', key, atMs], mark: ` ${atMs} `, replaces: isExpiry };
-  if (kind === 'overwrite' && type === 'string')
-    return { words: ['SET', key, mark], mark, replaces: () => true };
-  return { words: additions[type]?.(key, mark) ?? [], mark, replaces: () => false };
+  const atMs = farFutureMs + count * 10_000;
+  if (kind === 'delete') return { commands: [['DEL', key]], mark: deleted, replaces: () => true };
+  if (kind === 'expire') return { commands: [['PEXPIREAT', key, atMs]], mark: ` ${atMs} `, replaces: isExpiry };
+  if (kind === 'change' && type === 'string') return { commands: [['SET', key, mark]], mark, replaces: () => true };
+  const isConsumer = kind === 'change' && type === 'stream';
+  const commands = isConsumer ? consume(key, mark) : [additions[type]?.(key, mark) ?? []];
+  return { commands, mark, replaces: () => false };
+}
+
+/** A new group takes a job. Servers do not replicate a consumer that a read without results has created. */
+function consume(key: string, group: string): Words[] {
+  return [
+    ['MULTI'],
+    ['XGROUP', 'CREATE', key, group, 0, 'MKSTREAM'],
+    ['XGROUP', 'CREATECONSUMER', key, group, 'worker'],
+    ['XREADGROUP', 'GROUP', group, 'worker', 'COUNT', 1, 'STREAMS', key, '>'],
+    ['EXEC'],
+  ];
 }

@@ -1,9 +1,7 @@
-import { expect, it } from 'vitest';
-import { searchCutovers } from './story.ts';
+import { it } from 'vitest';
+import { trySeed } from '../../sim/world/seeds.ts';
+import { cutovers } from './story.ts';
 
-const seed = 1;
-
-it(`undoes no write of an application, whatever the operator does (seed ${seed})`, async () => {
-  const { violations, log } = await searchCutovers(seed, ['bundled', 'bundled']);
-  expect(violations, log.join('\n')).toEqual([]);
+it.each([1, 2, 3])('undoes no write of an application, whatever the operator does (seed %i)', async (seed) => {
+  await trySeed(cutovers, seed);
 });

@@ -1,6 +1,6 @@
 /** Judges one run of `trib sync` by its output, its exit code and the data. Uses no code of trib. */
 import { type Application, deleted, type Write } from './application.ts';
-import type { Request, Run } from './runs.ts';
+import type { Request, Run } from './run.ts';
 import { type Contents, keysOf } from './side.ts';
 
 interface Both {
@@ -10,10 +10,10 @@ interface Both {
 
 export interface Verdict {
   readonly violations: string[];
-  /** Writes that raced with a copy, and that trib has owned up to. */
+  /** Writes that raced with a copy, and that trib has owned up to or cannot notice. */
   readonly races: number;
-  /** If trib asked about keys that no application had written: what had happened before. */
-  readonly needlessQuestion: string | undefined;
+  /** trib has asked about keys that no application had written. */
+  readonly isQuestionNeedless: boolean;
 }
 
 function differing(one: Contents, other: Contents): string[] {
@@ -61,7 +61,9 @@ export class Oracle {
     this.#lost.push(...application.takeLost(after.target));
     const undone = this.#lost.filter((write) => !this.#isGivenUp(write, run));
     const owned = run.code === 5 ? examplesAfter('may have overwritten', run.output) : [];
-    const races = undone.filter((write) => !this.#keptBefore.includes(write) && owned.includes(write.key));
+    // docs/migrating.md, "Writes that trib can miss".
+    const isAdmitted = (write: Write) => owned.includes(write.key) || (write.isOfGroup && run.racedWith(write));
+    const races = undone.filter((write) => !this.#keptBefore.includes(write) && isAdmitted(write));
     const violations = [
       ...undone
         .filter((write) => !races.includes(write))
@@ -69,14 +71,13 @@ export class Oracle {
       ...this.#wrongData(run, after),
       ...wrongEnd(run, this.#request, signal),
     ];
-    const needlessQuestion = this.#needlessQuestion(run);
+    const isQuestionNeedless = this.#asksNeedlessly(run);
     // A later run may finish what this one was allowed to do.
     application.forget((write) => this.#isGivenUp(write, run));
     application.wasTarget ||= run.hasBegun;
-    if (run.isFollowing || (run.code === 0 && !isRepeated(run))) {
-      if (this.#request.mode !== 'follow') application.events.clear();
-    } else for (const key of this.#touchedBefore) application.touched.add(key);
-    return { violations, races: races.length, needlessQuestion };
+    if (!run.isFollowing && (run.code !== 0 || isRepeated(run)))
+      for (const key of this.#touchedBefore) application.touched.add(key);
+    return { violations, races: races.length, isQuestionNeedless };
   }
 
   #isGivenUp(write: Write, { output, hasBegun }: Run): boolean {
@@ -120,15 +121,12 @@ export class Oracle {
     ];
   }
 
-  #needlessQuestion({ code, output }: Run): string | undefined {
-    const { touched, events } = this.#application;
+  #asksNeedlessly({ code, output }: Run): boolean {
     const asks =
       code === 5 && output.includes('--replace-target') && !/--start-over|--allow-data-loss/.test(output);
     if (!asks && !(this.#request.flags.includes('--replace-target') && output.includes('will be')))
-      return undefined;
-    if (this.#touchedBefore.length > 0 || [...touched].some(this.#covers)) return undefined;
-    const all = [...events, ...(touched.size > 0 ? ['writes out of scope'] : [])];
-    return all.sort().join(' + ') || 'nothing';
+      return false;
+    return this.#touchedBefore.length === 0 && ![...this.#application.touched].some(this.#covers);
   }
 }
 

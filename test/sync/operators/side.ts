@@ -1,12 +1,6 @@
 /** One side of a migration, a cluster or a single server, and the faults that can hit it. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { Random } from '../../../src/core/random.ts';
-import type { TestCluster, TestNode } from '../../../src/testing/index.ts';
-import type { TestEngine } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
-import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { startServer, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { contentsOf } from '../contents.ts';
 import { crash, pick, quickFailovers, untilHealthy } from '../faults.ts';
 import { clusterOn, handOver, moveSlots } from '../scene.ts';
@@ -22,7 +16,7 @@ export interface Fault {
   cause(random: Random): Promise<unknown>;
 }
 
-export interface Side extends AsyncDisposable {
+export interface Side {
   readonly name: string;
   readonly shape: string;
   readonly isCluster: boolean;
@@ -43,43 +37,19 @@ function restarts(what: string, restart: (data: boolean, random: Random) => Prom
   ];
 }
 
-export async function serverSide(name: string, engine: TestEngine): Promise<Side> {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-side-'));
-  const directives = ['--dir', dir, '--repl-diskless-sync-delay', '0'];
-  let server = await startStandalone(engine, directives);
-  const { port } = server;
-  return {
-    name,
-    shape: 'a single server',
-    isCluster: false,
-    nodes: [{ host: '127.0.0.1', port }],
-    faults: async () =>
-      restarts('the server', async (data) => {
-        if (data) await server.client.text('SAVE');
-        await server.stop();
-        if (!data) rmSync(join(dir, 'dump.rdb'), { force: true });
-        server = await startStandalone(engine, directives, port);
-      }),
-    async [Symbol.asyncDispose]() {
-      await server.stop();
-      rmSync(dir, { recursive: true, force: true });
-    },
-  };
+export async function serverSide(name: string): Promise<Side> {
+  const server = await startServer();
+  const faults = async () => restarts('the server', (data) => server.restart({ data }));
+  return { name, shape: 'a single server', isCluster: false, nodes: [server], faults };
 }
 
 /** `keys` are those whose slots a reshard with MIGRATE may move. */
-export async function clusterSide(
-  name: string,
-  engine: TestEngine,
-  hasReplicas: boolean,
-  keys: readonly string[],
-): Promise<Side> {
+export async function clusterSide(name: string, hasReplicas: boolean, keys: readonly string[]): Promise<Side> {
   // Two masters cannot vote for a replica.
   const shape = hasReplicas ? { masters: 3, replicas: 1 } : { masters: 2 };
   const config = hasReplicas ? quickFailovers : { 'cluster-node-timeout': '3000' };
-  const cluster = await clusterOn(engine, { ...shape, config });
+  const cluster = await clusterOn('bundled', { ...shape, config });
   const restart = async (nodes: readonly TestNode[], data: boolean): Promise<void> => {
-    if (data && engine !== 'bundled') for (const node of nodes) await saveOn(node);
     await Promise.all(nodes.map((node) => node.kill()));
     for (const node of nodes) await node.restart({ data });
   };
@@ -99,12 +69,7 @@ export async function clusterSide(
         ...fault,
         cause: (random) => fault.cause(random).then(() => untilHealthy(cluster)),
       })),
-    [Symbol.asyncDispose]: () => cluster.stop(),
   };
-}
-
-async function saveOn(node: TestNode): Promise<void> {
-  await until(() => node.call('SAVE').then(Boolean, () => false), 'a save');
 }
 
 /** A locked node refuses MIGRATE and RESTORE. */
@@ -144,7 +109,6 @@ function reshards(cluster: TestCluster, keys: readonly string[]): Fault[] {
   };
   return [
     { name: 'reshard with MIGRATE', harms: 'expiries', cause: migrate },
-    // Servers that lack atomic moves use MIGRATE.
     { name: 'atomic reshard', harms: 'expiries', cause: atomic },
   ];
 }

@@ -2,111 +2,78 @@
  * One seed of the search over what operators do: syncs, cutovers, releases and the way back in any order, between and
  * under faults and the writes of applications.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { pick } from '../faults.ts';
-import type { Engines } from '../scene.ts';
-import { Application, allKeys } from './application.ts';
+import type { Scenario } from '../../sim/world/seeds.ts';
+import type { World } from '../../sim/world/world.ts';
+import { qualities } from '../faults.ts';
+import { Application, allTypes, keysWith } from './application.ts';
 import { Oracle, wrongEnd } from './oracle.ts';
-import { asProcess, type Flag, flagsOf, inThisProcess, type Request, type Run } from './runs.ts';
+import { type Flag, type Request, Run } from './run.ts';
 import { clusterSide, serverSide } from './side.ts';
 
 const actionsPerSeed = 8;
 const hangMs = 90_000;
 const advisedFlags: readonly Flag[] = ['--start-over', '--allow-data-loss', '--replace-target'];
+const endings = ['--once', '--cutover'] as const;
+const actions = [...endings, ...endings, 'follow', 'follow', 'split', '--release', 'fault', 'fault', 'fault'] as const;
+/** About as many as trib sends in a round that copies a key. */
+const packetsPerRound = 16;
 
-export interface Outcome {
-  readonly violations: string[];
-  readonly log: string[];
-  /** Of each run of trib: its exit code, or "killed". */
-  readonly ends: string[];
-  races: number;
-  /** For each question about a target that nobody had touched, what had happened before. */
-  readonly needlessQuestions: string[];
-}
-
-export async function searchCutovers(seed: number, [from, to]: Engines): Promise<Outcome> {
-  const random = seededRandom(seed);
-  const outcome: Outcome = { violations: [], log: [], ends: [], races: 0, needlessQuestions: [] };
-  const stateDir = mkdtempSync(join(tmpdir(), 'trib-operator-'));
-  try {
-    await using old = await (random.below(3) === 0
-      ? serverSide('A', from)
-      : clusterSide('A', from, random.below(3) === 0, allKeys));
-    await using fresh = await clusterSide('B', to, random.below(3) === 0, allKeys);
-    outcome.log.push(`A is ${old.shape} of ${from}, B is ${fresh.shape} of ${to}`);
-    await new Story(new Application(old), new Application(fresh), stateDir, random, outcome).tell();
-  } catch (error) {
-    outcome.violations.push(String((error as Error).stack));
-  }
-  rmSync(stateDir, { recursive: true, force: true });
-  return outcome;
-}
+export const cutovers: Scenario = {
+  name: 'cutovers',
+  async run(world) {
+    const oneIn = (count: number): boolean => world.random.below(count) === 0;
+    world.network.quality = world.pick(qualities);
+    // With few keys, writes meet more often.
+    const keys = keysWith(oneIn(2) ? allTypes : [world.pick(allTypes)]);
+    const a = await (oneIn(3) ? serverSide('A') : clusterSide('A', oneIn(3), keys));
+    const b = await clusterSide('B', oneIn(3), keys);
+    for (const { name, shape, nodes } of [a, b]) world.log(`${name} is ${shape}: ${nodes.map(({ port }) => port)}`);
+    const story = new Story(world, new Application(world, a, 0), new Application(world, b, 1), keys);
+    await story.tell();
+    return story.counts;
+  },
+};
 
 class Story {
+  readonly counts: Record<string, number> = {};
+  readonly #world: World;
   readonly #a: Application;
   readonly #b: Application;
-  readonly #stateDir: string;
-  readonly #outcome: Outcome;
+  readonly #keys: readonly string[];
   readonly #usualPrefix: string;
   /** Whether applications also write to the side that they should not use. */
   readonly #hasStrays: boolean;
   /** The side that applications should use. */
   #live: Application;
-  #random: Random;
-  readonly #lastPrefix = new Map<Application, string>();
 
-  constructor(a: Application, b: Application, stateDir: string, random: Random, outcome: Outcome) {
+  constructor(world: World, a: Application, b: Application, keys: readonly string[]) {
     [this.#a, this.#b, this.#live] = [a, b, a];
-    this.#stateDir = stateDir;
-    this.#random = random;
-    this.#outcome = outcome;
-    this.#usualPrefix = pick(['', '', 'a:'], random);
+    this.#world = world;
+    this.#keys = keys;
+    this.#usualPrefix = world.pick(['', '', 'a:']);
     this.#hasStrays = this.#oneIn(2);
   }
 
   async tell(): Promise<void> {
-    // Each action has its own numbers, so that the timing of one does not change the next.
-    const seeds = Array.from({ length: actionsPerSeed }, () => this.#random.below(2 ** 31));
-    await this.#a.write(
-      allKeys.filter(() => !this.#oneIn(4)),
-      this.#random,
-      true,
-    );
-    for (const [index, seed] of seeds.entries()) {
-      this.#random = seededRandom(seed);
-      if (!this.#oneIn(3)) await this.#write(this.#writer(), this.#someKeys());
-      const action = pick(
-        index === actionsPerSeed - 1
-          ? (['--once', '--cutover'] as const)
-          : ([
-              'follow',
-              'follow',
-              '--once',
-              '--once',
-              '--cutover',
-              '--cutover',
-              '--release',
-              'fault',
-              'fault',
-              'fault',
-            ] as const),
-        this.#random,
-      );
+    await this.#a.write(this.#keys.filter(() => !this.#oneIn(4)), ['add']);
+    for (let left = actionsPerSeed; left > 0; left--) {
+      if (!this.#oneIn(3)) await this.#writer().write(this.#someKeys());
+      const action = this.#world.pick(left === 1 ? endings : actions);
       if (action === 'fault') await this.#fault();
+      else if (action === 'split') await this.#splitTraffic();
       else if (action === '--release')
         await this.#release(this.#oneIn(4) ? this.#live : this.#other(this.#live));
       else await this.#sync(action);
-      if (this.#outcome.violations.length > 0) return;
     }
   }
 
   #oneIn(count: number): boolean {
-    return this.#random.below(count) === 0;
+    return this.#world.random.below(count) === 0;
+  }
+
+  #count(name: string, count = 1): void {
+    this.counts[name] = (this.counts[name] ?? 0) + count;
   }
 
   #other(application: Application): Application {
@@ -118,31 +85,23 @@ class Story {
   }
 
   #someKeys(): string[] {
-    return Array.from({ length: pick([1, 2, 6], this.#random) }, () => pick(allKeys, this.#random));
-  }
-
-  async #write(application: Application, keys: readonly string[]): Promise<void> {
-    this.#outcome.log.push(`on ${application.side.name}: ${await application.write(keys, this.#random)}`);
+    return Array.from({ length: this.#world.pick([1, 2, 6]) }, () => this.#world.pick(this.#keys));
   }
 
   async #fault(): Promise<void> {
-    const application = pick([this.#a, this.#b], this.#random);
-    const fault = pick(await application.side.faults(), this.#random);
-    this.#outcome.log.push(`fault of ${application.side.name}: ${fault.name}`);
-    await fault.cause(this.#random);
+    const application = this.#world.pick([this.#a, this.#b]);
+    const fault = this.#world.pick(await application.side.faults());
+    this.#world.log(`fault of ${application.side.name}: ${fault.name}`);
+    await fault.cause(this.#world.random);
     await application.lookAfter(fault);
-    application.events.add(`target: ${fault.name}`);
-    this.#other(application).events.add(`source: ${fault.name}`);
   }
 
   async #release(source: Application): Promise<void> {
     const ends = { source: source.side, target: this.#other(source).side };
-    const request: Request = { mode: '--release', ...ends, prefix: '', flags: [], stateDir: this.#stateDir };
-    this.#outcome.log.push(`$ trib sync --from ${source.side.name} --release`);
-    const run = inThisProcess(request);
+    const request: Request = { mode: '--release', ...ends, prefix: '', flags: [] };
+    const run = new Run(this.#world, request);
     await this.#untilEnd(run);
-    this.#outcome.violations.push(...wrongEnd(run, request));
-    this.#other(source).events.add('release');
+    refuse(wrongEnd(run, request));
     if (this.#oneIn(2)) this.#live = source;
   }
 
@@ -151,26 +110,14 @@ class Story {
     const isBack = this.#a.side.isCluster && this.#oneIn(this.#live === this.#b ? 2 : 10);
     const target = isBack ? this.#a : this.#b;
     const source = this.#other(target);
-    const prefix = this.#oneIn(5) ? pick(['', 'a:', 'b:'], this.#random) : this.#usualPrefix;
+    const prefix = this.#oneIn(5) ? this.#world.pick(['', 'a:', 'b:']) : this.#usualPrefix;
     const flags: Flag[] = this.#oneIn(5) ? ['--replace-target'] : [];
     if (target === this.#other(this.#live) && isBack && !this.#oneIn(3)) await this.#release(target);
-    if ((this.#lastPrefix.get(target) ?? prefix) !== prefix) target.events.add('another --match');
-    this.#lastPrefix.set(target, prefix);
     for (let attempts = 0; attempts < 4; attempts++) {
-      const request = {
-        mode,
-        source: source.side,
-        target: target.side,
-        prefix,
-        flags,
-        stateDir: this.#stateDir,
-      };
-      const { code, output } = await this.#run(request, target);
-      if (code === 0 && mode === '--cutover') {
-        this.#live = target;
-        target.events.add('cutover');
-      }
-      if (code !== 5 || this.#oneIn(4) || this.#outcome.violations.length > 0) return;
+      const request = { mode, source: source.side, target: target.side, prefix, flags };
+      const { code, output } = await this.#run(request, target, this.#useAsUsual);
+      if (code === 0 && mode === '--cutover') this.#live = target;
+      if (code !== 5 || this.#oneIn(4)) return;
       const advised = advisedFlags.find((flag) => output.includes(flag) && !flags.includes(flag));
       if (advised === undefined) return;
       if (advised === '--start-over' && this.#oneIn(2)) await this.#release(source);
@@ -178,78 +125,83 @@ class Story {
     }
   }
 
-  async #run(request: Request, target: Application): Promise<Run> {
-    const { mode, source } = request;
+  /** Some applications use the target too early, and the operator starts the sync again each time that it stops. */
+  async #splitTraffic(): Promise<void> {
+    const [source, target] = [this.#a, this.#b];
+    const ends = { source: source.side, target: target.side, prefix: this.#usualPrefix };
+    for (let starts = 0; starts < 8; starts++) {
+      const request: Request = { mode: 'follow', ...ends, flags: ['--replace-target'] };
+      const { isFollowing } = await this.#run(request, target, async (run) => {
+        await this.#untilFollowing(run);
+        if (!run.isFollowing) return;
+        const keys = [this.#world.pick(this.#keys.filter((key) => key.startsWith(ends.prefix)))];
+        await source.write(keys);
+        await run.untilBusy(packetsPerRound);
+        await target.write(keys);
+        await this.#world.sleep(300);
+      });
+      if (!isFollowing) return;
+    }
+  }
+
+  async #run(request: Request, target: Application, whileFollowing: Use): Promise<Run> {
+    const { mode } = request;
     const signal =
-      mode === 'follow' || this.#oneIn(4) ? pick(['SIGINT', 'SIGKILL'] as const, this.#random) : undefined;
-    const isProcess = signal === 'SIGKILL' || (signal === 'SIGINT' && this.#oneIn(3));
+      mode === 'follow' || this.#oneIn(4) ? this.#world.pick(['SIGINT', 'SIGKILL'] as const) : undefined;
     const oracle = await Oracle.open(request, target);
-    const words = ['$ trib sync', target.side.name, '--from', source.name, ...flagsOf(request)];
-    this.#outcome.log.push(words.join(' ') + (isProcess ? ' (a process)' : ''));
-    const run = isProcess ? asProcess(request) : inThisProcess(request);
-    try {
-      if (signal !== undefined || mode === '--cutover')
-        await until(() => run.hasBegun || run.code !== undefined, 'trib to begin', hangMs);
-      if (mode === 'follow') await this.#whileFollowing(run, oracle, target);
-      const [waitMs, keys] = [this.#random.below(pick([10, 60, 300], this.#random)), this.#someKeys()];
-      const isWritten = mode === '--cutover' && run.code === undefined && this.#oneIn(2);
-      await Promise.all([
-        isWritten && this.#write(this.#other(target), keys),
-        signal &&
-          pause(waitMs).then(() => {
-            if (run.code !== undefined) return;
-            this.#outcome.log.push(`${signal} after ${waitMs} ms`);
-            run.signal(signal);
-          }),
-      ]);
-    } catch (error) {
-      run.signal('SIGKILL');
-      this.#outcome.log.push(run.output);
-      throw error;
+    const run = new Run(this.#world, request);
+    while (!run.hasBegun && run.code === undefined) await run.untilBusy(1);
+    if (mode === 'follow') {
+      await whileFollowing(run, oracle, target);
+      // trib needs a moment to own up to a race.
+      if (await oracle.look()) await until(() => run.code !== undefined, 'trib to end', 5000).catch(() => {});
     }
+    const isWritten = mode === '--cutover' && run.code === undefined && this.#oneIn(2);
+    await Promise.all([
+      isWritten && this.#other(target).write(this.#someKeys()),
+      signal && run.untilBusy(this.#world.pick([10, 60, 200])).then(() => run.child.kill(signal)),
+    ]);
     await this.#untilEnd(run);
-    const { violations, races, needlessQuestion } = await oracle.judge(run, signal);
-    this.#outcome.violations.push(...violations);
-    this.#outcome.races += races;
-    if (needlessQuestion !== undefined) {
-      this.#outcome.needlessQuestions.push(needlessQuestion);
-      this.#outcome.log.push(`(nobody had touched the target; before: ${needlessQuestion})`);
+    const { violations, races, isQuestionNeedless } = await oracle.judge(run, signal);
+    refuse(violations);
+    this.#count('races', races);
+    if (isQuestionNeedless) {
+      this.#count('askedAboutUntouched');
+      this.#world.log('(nobody had touched the target)');
     }
-    if (run.code === null) target.events.add('kill -9');
-    if (run.code === 130) target.events.add('Ctrl-C');
-    if (run.hasBegun) this.#other(target).events.add('a sync in the other direction');
     return run;
   }
 
-  async #whileFollowing(run: Run, oracle: Oracle, target: Application): Promise<void> {
-    if (!this.#oneIn(4))
-      await until(() => run.isFollowing || run.code !== undefined, 'trib to follow', hangMs);
-    if (run.isFollowing) target.events.clear();
-    for (let left = this.#random.below(4); left > 0 && run.code === undefined; left--) {
+  readonly #useAsUsual: Use = async (run, oracle, target) => {
+    const world = this.#world;
+    if (!this.#oneIn(4)) await this.#untilFollowing(run);
+    for (let left = world.random.below(4); left > 0 && run.code === undefined; left--) {
       await oracle.look();
       const keys = this.#someKeys();
-      const writer = this.#writer();
       if (this.#oneIn(3)) await this.#fault();
       // Until it follows, trib may still take a write for one that its flag covers.
-      else if (writer === target && run.isFollowing) {
-        await this.#write(target, keys);
-        await pause(pick([0, 30, 300], this.#random));
-        if (this.#oneIn(2)) await this.#write(this.#other(target), keys);
-      } else await this.#write(this.#other(target), keys);
-      await pause(this.#random.below(300));
+      else if (this.#writer() === target && run.isFollowing) {
+        await target.write(keys);
+        await world.sleep(world.pick([0, 30, 300]));
+        if (this.#oneIn(2)) await this.#other(target).write(keys);
+      } else await this.#other(target).write(keys);
+      await world.sleep(world.random.below(300));
     }
-    // trib needs a moment to own up to a race.
-    if (await oracle.look()) await until(() => run.code !== undefined, 'trib to end', 5000).catch(() => {});
+  };
+
+  #untilFollowing(run: Run): Promise<void> {
+    return until(() => run.isFollowing || run.code !== undefined, 'trib to follow', hangMs);
   }
 
   async #untilEnd(run: Run): Promise<void> {
-    try {
-      await until(() => run.code !== undefined, 'trib to end', hangMs);
-    } finally {
-      run.signal('SIGKILL');
-      const end = run.code === null ? 'killed' : `exit ${run.code}`;
-      this.#outcome.ends.push(end);
-      this.#outcome.log.push(`${run.output.trimEnd()}\n${end}`.trimStart().replace(/^/gm, '  | '));
-    }
+    await until(() => run.code !== undefined, 'trib to end', hangMs);
+    this.#count(run.code === null ? 'killed' : `exit ${run.code}`);
   }
+}
+
+/** What happens while a sync follows. */
+type Use = (run: Run, oracle: Oracle, target: Application) => Promise<void>;
+
+function refuse(violations: readonly string[]): void {
+  if (violations.length > 0) throw new Error(violations.join('\n'));
 }
