@@ -25,6 +25,8 @@ export interface System {
   readonly random: Random;
   /** The time of the next call to the disk. */
   diskMs(path?: unknown): number;
+  /** True for a simulated process that has not ended. */
+  isRunning(pid: number): boolean;
 }
 
 type Call = (...args: never[]) => unknown;
@@ -52,6 +54,7 @@ export function replaceSystem(system: System): () => void {
   replaceRandom(system, replace);
   replaceNetwork(system, replace);
   replaceDisk(system, replace);
+  replaceProcessTable(system, replace);
   undo.push(replaceFigures(replace));
   syncBuiltinESMExports();
   return () => {
@@ -119,6 +122,15 @@ function replaceNetwork({ scheduler, network }: System, replace: Replace): void 
   replace(dns, { lookup: outside(scheduler, () => turnMs) });
   replace(net.Socket.prototype, { connect: refuse('open a real connection, such as one with TLS') });
   replace(childProcess, { spawn: refuse('start a process, as BGSAVE and BGREWRITEAOF do') });
+}
+
+/** trib looks here whether the process of a plan or a lock still runs. */
+function replaceProcessTable({ isRunning }: System, replace: Replace): void {
+  function readFileSync(this: (...args: unknown[]) => unknown, path: unknown, options: unknown): unknown {
+    const pid = Number(/^\/proc\/(\d+)\/stat$/.exec(String(path))?.[1]);
+    return isRunning(pid) ? `${pid} (trib) R${' 0'.repeat(20)}` : this(path, options);
+  }
+  replace(fs, { readFileSync });
 }
 
 function refuse(what: string): Call {

@@ -79,7 +79,7 @@ export class World {
   readonly #restore: (() => void)[] = [];
   /** Fails each run that is under way. */
   readonly #failures = new Set<(error: unknown) => void>();
-  #pids = 0;
+  readonly #processes: SimProcess[] = [];
 
   constructor(seed: number, { trace, detail }: WorldOptions = {}) {
     if (current !== undefined) throw new Error('One world exists at a time.');
@@ -96,7 +96,8 @@ export class World {
       typeof path === 'string' && !path.startsWith(this.dir)
         ? 0
         : (this.diskMs * (1 + random.below(100))) / 100;
-    this.#restore.push(replaceSystem({ scheduler, network: this.network, random, diskMs }));
+    const isRunning = (pid: number): boolean => this.#processes[pid - firstPid]?.isDead === false;
+    this.#restore.push(replaceSystem({ scheduler, network: this.network, random, diskMs, isRunning }));
     this.#useOwnFolder();
     const home = { XDG_STATE_HOME: join(this.dir, 'state'), XDG_CONFIG_HOME: join(this.dir, 'config') };
     this.#main = this.#newProcess([], { ...realProcess.env, ...home }, '', () => {});
@@ -169,13 +170,15 @@ export class World {
     input: string,
     onExit: (code: number | null) => void,
   ): SimProcess {
-    return new SimProcess({
-      ...{ pid: firstPid + this.#pids++, args, env, input, onExit },
+    const started = new SimProcess({
+      ...{ pid: firstPid + this.#processes.length, args, env, input, onExit },
       onCrash: (error) => {
         for (const fail of this.#failures) fail(error);
       },
       onOutput: (text) => this.#trace && this.log(text.trimEnd().replace(/^/gm, '    ')),
     });
+    this.#processes.push(started);
+    return started;
   }
 
   #traceLogs(): void {
