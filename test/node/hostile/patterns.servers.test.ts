@@ -80,7 +80,7 @@ describe('malicious patterns', needs('redis-server'), () => {
       ['PUBLISH', key, 'x'],
       'PING',
     ];
-    const { node } = await bounded({ withinMs: 20_000, heldMiB: 100 }, () => pair().run(hostile));
+    const { node } = await bounded({ cpuMs: 20_000, heldMiB: 100 }, () => pair().run(hostile));
     expect(node.at(-1)).toBe('+PONG\r\n');
   });
 });

@@ -82,7 +82,7 @@ describe(`corrupt DUMP payloads (seed ${seed})`, () => {
   it('are rejected, or restore as usable values', async () => {
     expect(payloads.length).toBe(KEYS);
     let refused = 0;
-    await bounded({ withinMs: 40_000, heldMiB: 300 }, async () => {
+    await bounded({ cpuMs: 40_000, heldMiB: 300 }, async () => {
       for (const payload of payloads) {
         const damaged = Array.from({ length: DAMAGES }, () => damage(payload)).filter(
           ({ length }) => length > 10,

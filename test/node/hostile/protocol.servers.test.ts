@@ -91,7 +91,7 @@ describe('invalid requests', needs('redis-server'), () => {
     const value = 'x'.repeat(8 * 2 ** 20);
     const bytes =
       request(['SET', 'key', value]) + request(['DEL', ...Array.from({ length: 20_000 }, () => 'a')]);
-    await bounded({ withinMs: 20_000, heldMiB: 200 }, async () => {
+    await bounded({ cpuMs: 20_000, heldMiB: 200 }, async () => {
       const socket = connect({ port, host: '127.0.0.1', noDelay: true });
       for (let at = 0; at < bytes.length; at += 1000) {
         const chunk = bytes.slice(at, at + 1000);

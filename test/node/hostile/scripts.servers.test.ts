@@ -120,7 +120,7 @@ describe('malicious scripts', needs('redis-server'), () => {
       'error({})',
     );
     const replies: string[] = [];
-    await bounded({ withinMs: 40_000, heldMiB: 700 }, async () => {
+    await bounded({ cpuMs: 40_000, heldMiB: 700 }, async () => {
       for (const script of greedy)
         replies.push(String(await pair().node.client.call(...(script as string[]))));
     });
