@@ -196,20 +196,26 @@ function companionsOf(name: string, { dependsOn = [] }: Command.Flag.Any): strin
   return [needed, [`${prefix}pass`, 'secret'], [`${prefix}tls`], identity];
 }
 
+/** Most flags of a command are compared with the same command line. */
+const plainEffects = new Map<string, string | undefined>();
+
 async function matters(command: Command.Class, line: string, name: string, flag: Command.Flag.Any) {
   for (const companions of companionsOf(name, flag)) {
     const without = [...companions, ...line.split(' ').filter(Boolean)];
     const at = without.indexOf(`--${name}`);
     const given = wordsFor(name, flag);
     const withFlag = at < 0 ? [...given, ...without] : without.toSpliced(at, given.length, ...given);
-    const [before, after] = [await effectOf(command, without), await effectOf(command, withFlag)];
-    if (before !== undefined && after !== undefined && before !== after) return true;
+    const key = without.join(' ');
+    if (!plainEffects.has(key)) plainEffects.set(key, await effectOf(command, without));
+    const before = plainEffects.get(key);
+    if (before !== undefined && before !== ((await effectOf(command, withFlag)) ?? before)) return true;
   }
   return false;
 }
 
 async function ignoredFlags(name: string, command: Command.Class): Promise<string[]> {
   const ignored: string[] = [];
+  plainEffects.clear();
   for (const [flagName, flag] of Object.entries({ ...command.baseFlags, ...command.flags })) {
     let isUsed = flag.hidden === true;
     for (const line of lines[name] ?? ['a:1']) isUsed ||= await matters(command, line, flagName, flag);

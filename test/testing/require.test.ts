@@ -32,20 +32,13 @@ it.each([
   expect((await run(process.execPath, [name], { cwd: user })).stdout).toBe('42 function\n');
 });
 
-it.each(['module', 'commonjs'])(
-  'a strict TypeScript project of type %s compiles with the declarations',
-  async (type) => {
-    writeFileSync(join(user, 'package.json'), JSON.stringify({ type }));
-    writeFileSync(
-      join(user, 'use.ts'),
-      `import { check } from 'trib';\nimport { startCluster } from 'trib/testing';\n${program}`,
-    );
-    const flags = ['--noEmit', '--strict', '--module', 'node16', '--target', 'es2022'];
-    const types = ['--types', 'node', '--typeRoots', join(project, 'node_modules/@types')];
-    const tsc = join(project, 'node_modules/.bin/tsc');
-    const failed = await run(tsc, [...flags, ...types, 'use.ts'], { cwd: user }).catch(
-      (error) => error.stdout,
-    );
-    expect(failed).toMatchObject({ stdout: '' });
-  },
-);
+it('strict TypeScript compiles with the declarations, as a module and as CommonJS', async () => {
+  const files = ['use.mts', 'use.cts'];
+  const head = "import { check } from 'trib';\nimport { startCluster } from 'trib/testing';";
+  for (const name of files) writeFileSync(join(user, name), head + program);
+  const flags = ['--noEmit', '--strict', '--module', 'node16', '--target', 'es2022'];
+  const types = ['--types', 'node', '--typeRoots', join(project, 'node_modules/@types')];
+  const tsc = join(project, 'node_modules/.bin/tsc');
+  const failed = await run(tsc, [...flags, ...types, ...files], { cwd: user }).catch((error) => error.stdout);
+  expect(failed).toMatchObject({ stdout: '' });
+});

@@ -99,9 +99,8 @@ describe('Dict', () => {
           for (let n = random.below(20); n > 0 && coming < come; n--) dict.insert(item(`come:${coming++}`));
           for (let n = random.below(20); n > 0 && going < go; n--) dict.remove(`go:${going++}`);
           if (finish) settle(dict);
-          expect(++calls).toBeLessThan(100_000);
-        } while (cursor !== 0);
-        for (let i = 0; i < stay; i++) expect(seen.has(`stay:${i}`)).toBe(true);
+        } while (cursor !== 0 && ++calls < 100_000);
+        expect([cursor, [...seen].filter((key) => key.startsWith('stay:')).length]).toEqual([0, stay]);
       }),
       { numRuns: 150 },
     );

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ByteReader, ByteWriter, EndOfInputError } from '../../../src/core/bytes.ts';
@@ -125,8 +126,7 @@ describe('raw RDB values', () => {
             return;
           } catch (error) {
             if (!(error instanceof EndOfInputError)) throw error;
-            expect(seen).toBeLessThan(body.length);
-            expect(reader.offset).toBeGreaterThanOrEqual(at);
+            assert(seen < body.length && reader.offset >= at);
             at = reader.offset;
           }
         }

@@ -154,7 +154,8 @@ describe('readAclFile', () => {
 
   it('accepts or rejects any input without throwing', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'binary', maxLength: 200 }), (text) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+        const text = String.fromCharCode(...bytes);
         expect(['string', 'object']).toContain(typeof readAclFile(`user x ${text}`, 'f.acl', settings));
       }),
     );

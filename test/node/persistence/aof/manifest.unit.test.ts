@@ -65,12 +65,9 @@ describe('an AOF manifest', () => {
   });
 
   it('survives formatting and parsing with any file name', () => {
-    const name = fc.string({ unit: 'binary', minLength: 1, maxLength: 60 }).map((text) =>
-      Buffer.from(text, 'utf8')
-        .toString('latin1')
-        .slice(0, 60)
-        .replace(/[/\\\0]/g, '_'),
-    );
+    const name = fc
+      .uint8Array({ minLength: 1, maxLength: 60 })
+      .map((bytes) => String.fromCharCode(...bytes).replace(/[/\\\0]/g, '_'));
     const steps = fc.array(fc.constantFrom('base', 'increment', 'rewritten', 'forget'), { maxLength: 20 });
     fc.assert(
       fc.property(name, steps, (appendfilename, changes) => {
