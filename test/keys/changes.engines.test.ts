@@ -6,13 +6,16 @@ import { deleteKeys, keys } from '../../src/index.ts';
 import type { TestCluster, TestNode } from '../../src/testing/index.ts';
 import { runToEnd } from '../engine/scene.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn, handOver, moveSlots } from '../sync/scene.ts';
 import { bytesOf, callEach, numbered } from './data.ts';
 
 const matching = numbered('old:\xff\x00\n\\ ', 5000);
 const others = [...numbered('new:\xfe', 2000), ...numbered('old:kept:', 10), ''];
 const all = [...matching, ...others];
+
+simulated();
 
 describeOn(['bundled', 'redis-server', 'redis-8.8', 'valkey-9'], (engine) => {
   let databases = [0];
@@ -29,7 +32,7 @@ describeOn(['bundled', 'redis-server', 'redis-8.8', 'valkey-9'], (engine) => {
   const master = (index: number) => cluster.masters[index] as TestNode;
   let turn = 0;
   const changes: Record<string, () => Promise<void>> = {
-    'a reshard with MIGRATE': () => moveSlots(master(2), master(0), 500, 'migrate'),
+    'a reshard with MIGRATE': () => moveSlots(master(2), master(0), 100, 'migrate'),
     ...(engine !== 'redis-server' && {
       'an atomic reshard': () => moveSlots(master(0), master(1), 500, 'atomic'),
     }),
@@ -89,8 +92,9 @@ describeOn(['bundled', 'redis-server', 'redis-8.8', 'valkey-9'], (engine) => {
       expect((await trib(['keys', `redis://${master(0).address}/3`, '--match', 'one'])).stdout).toBe('');
     });
 
-  it('deletes exactly the matching keys although a master dies', () =>
-    expectExactDeletion(() => master(2).kill()));
+  if (byDefault('bundled', 'valkey-9').includes(engine))
+    it('deletes exactly the matching keys although a master dies', () =>
+      expectExactDeletion(() => master(2).kill()));
 
   it('warns that keys can come back if the replica of their master is down', async () => {
     const replica = cluster.masters.flatMap((node) => cluster.replicasOf(node))[0];

@@ -10,12 +10,15 @@ import { deleteKeys } from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import type { TestCluster } from '../../src/testing/index.ts';
 import { type RunOptions, signalled, trib, tribScript } from '../helpers/programs/run.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn } from '../sync/scene.ts';
 import { bytesOf, callEach, numbered, plantLargeKeys } from './data.ts';
 
 const manual = readFileSync(join(import.meta.dirname, '../../docs/keys.md'), 'utf8');
 const rightsOfManual = />PASSWORD (.*)/.exec(manual)?.[1] ?? '';
+
+simulated();
 
 describeOn(['bundled', 'redis-8.8'], (engine) => {
   const dir = mkdtempSync(join(tmpdir(), 'trib-keys-'));
@@ -108,16 +111,43 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
     expect(documents.some(({ keys }) => keys?.length > 0)).toBe(true);
   });
 
-  it('ends the scan when its reader has left', async () => {
-    await set(numbered('x'.repeat(100), 20_000));
-    await cluster.masters[0]?.call('CONFIG', 'RESETSTAT');
-    const child = spawn(process.execPath, [tribScript, 'keys', seed]);
-    child.stdout.once('data', () => child.stdout.destroy());
-    expect(await once(child, 'exit')).toEqual([0, null]);
-    expect(String(await cluster.masters[0]?.call('INFO', 'commandstats'))).toMatch(
-      /cmdstat_scan:calls=[1-6],/,
+  // Only a real process has a pipe to close.
+  if (engine !== 'bundled')
+    it('ends the scan when its reader has left', async () => {
+      await set(numbered('x'.repeat(100), 20_000));
+      await cluster.masters[0]?.call('CONFIG', 'RESETSTAT');
+      const child = spawn(process.execPath, [tribScript, 'keys', seed]);
+      child.stdout.once('data', () => child.stdout.destroy());
+      expect(await once(child, 'exit')).toEqual([0, null]);
+      expect(String(await cluster.masters[0]?.call('INFO', 'commandstats'))).toMatch(
+        /cmdstat_scan:calls=[1-6],/,
+      );
+    });
+
+  it('obeys trib pace, and is resumed after kill -9', async () => {
+    await set([...numbered('key:', 300), 'kept']);
+    const login = await addUser(rightsOfManual);
+    await signalled(
+      ['delete-keys', seed, '--match', 'key:*', '--rate', '100', '--yes'],
+      'SIGKILL',
+      async () => {
+        if ((await size()) === 301) return false;
+        expect((await json(`pace --pause ${login}`)).jobs).toMatchObject([
+          { operation: 'delete-keys', limits: { paused: true } },
+        ]);
+        expect((await run('resume --forget')).stderr).toContain('still running a plan');
+        for (const less of ['-pubsub', 'resetchannels'])
+          expect(await run(`pace ${await addUser(`${rightsOfManual} ${less}`)}`)).toMatchObject({ code: 4 });
+        return true;
+      },
     );
+    const left = (await size()) - 1;
+    expect((await run('resume --yes')).stdout).toContain(`[OK] Deleted ${left} keys.`);
+    expect(await size()).toBe(1);
   });
+
+  // The rest takes the same path on any server.
+  if (!byDefault('bundled').includes(engine)) return;
 
   it('deletes nothing without a pattern and an answer', async () => {
     await set(['a', 'b']);
@@ -223,28 +253,6 @@ describeOn(['bundled', 'redis-8.8'], (engine) => {
       code: 2,
       stderr: expect.stringContaining('keys that match a'),
     });
-    expect(await size()).toBe(1);
-  });
-
-  it('obeys trib pace, and is resumed after kill -9', async () => {
-    await set([...numbered('key:', 300), 'kept']);
-    const login = await addUser(rightsOfManual);
-    await signalled(
-      ['delete-keys', seed, '--match', 'key:*', '--rate', '100', '--yes'],
-      'SIGKILL',
-      async () => {
-        if ((await size()) === 301) return false;
-        expect((await json(`pace --pause ${login}`)).jobs).toMatchObject([
-          { operation: 'delete-keys', limits: { paused: true } },
-        ]);
-        expect((await run('resume --forget')).stderr).toContain('still running a plan');
-        for (const less of ['-pubsub', 'resetchannels'])
-          expect(await run(`pace ${await addUser(`${rightsOfManual} ${less}`)}`)).toMatchObject({ code: 4 });
-        return true;
-      },
-    );
-    const left = (await size()) - 1;
-    expect((await run('resume --yes')).stdout).toContain(`[OK] Deleted ${left} keys.`);
     expect(await size()).toBe(1);
   });
 });

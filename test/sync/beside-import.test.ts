@@ -5,6 +5,7 @@ import { startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
 
 let live: LiveCluster;
 let source: Standalone;
@@ -15,6 +16,8 @@ const words = (command: string): string[] => [
   String(source.port),
   '--yes',
 ];
+
+simulated();
 
 beforeEach(async () => {
   [live, source] = await Promise.all([startCluster(3, { engine: 'bundled' }), startStandalone('bundled')]);
@@ -31,15 +34,11 @@ it('an earlier sync is not continued after an import', async () => {
 
 it('an import is refused while a sync runs', async () => {
   const sync = startTrib(words('sync'));
-  try {
-    await until(async () => (await countKeys(live)) === 3, 'the first copy');
-    const { code, stderr } = await trib(words('import'));
-    expect([code, stderr]).toEqual([5, expect.stringContaining('Stop the sync, or add --copy.')]);
-    expect(await countKeys(live)).toBe(3);
-  } finally {
-    sync.signal('SIGKILL');
-    await sync.ended;
-  }
+  await until(async () => (await countKeys(live)) === 3, 'the first copy');
+  const { code, stderr } = await trib(words('import'));
+  expect([code, stderr]).toEqual([5, expect.stringContaining('Stop the sync, or add --copy.')]);
+  expect(await countKeys(live)).toBe(3);
+  sync.signal('SIGKILL');
 });
 
 it('an import warns of a sync from its source to another cluster', async () => {

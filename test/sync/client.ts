@@ -20,6 +20,11 @@ export class Client implements Disposable {
     return reply;
   }
 
+  /** Calls commands that are written as "SET a 1; DEL b". */
+  async run(lines: string): Promise<void> {
+    for (const line of lines.split(/;\s+/).filter(Boolean)) await this.call(...line.split(' '));
+  }
+
   /** Sends a command or a transaction to the master of a key. Returns the first error, or else the last reply. */
   async send(key: string, commands: readonly Words[]): Promise<RawReply> {
     let port = this.#owners.get(key) ?? (this.#ports[this.#next % this.#ports.length] as number);

@@ -3,24 +3,52 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/node/node.ts';
-import { releaseSource } from '../../src/operations/sync/run.ts';
+import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../src/testing/index.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { bundled, cutover, limitOf } from './cutover.shared.ts';
-import { clusterOn, fromServer, Scene } from './scene.ts';
+import { simulated } from '../sim/world/vitest.ts';
+import { clusterOn, fromCluster, fromServer, release, Scene } from './scene.ts';
 
-/** Returns the warnings. */
-async function release(...nodes: readonly { readonly port: number }[]): Promise<string[]> {
-  const notes: string[] = [];
-  for await (const event of releaseSource({ source: nodes.map(({ port }) => ({ host: '127.0.0.1', port })) }))
-    if (event.type === 'note') notes.push(event.message);
-  return notes;
+const bundled = ['bundled', 'bundled'] as const;
+const cutover = { until: 'cutover' } as const;
+
+async function limitOf(node: TestNode): Promise<number> {
+  return Number(((await node.call('CONFIG', 'GET', 'min-replicas-to-write')) as string[])[1]);
 }
 
+simulated();
+
 describe('the preflight of a cutover', () => {
+  it('names a replica that is down, and does not wait for one that goes silent', async () => {
+    await using scene = await fromCluster(bundled, { masters: 1, replicas: 2 }, { masters: 1 });
+    const [master, down, silent] = scene.source.nodes as [TestNode, TestNode, TestNode];
+    await scene.fill(20);
+    await scene.source.ready();
+    await down.kill();
+    await scene.sync({ ...cutover, dryRun: true });
+    expect(scene.notes).toContainEqual(
+      expect.stringContaining(`cannot lock the replica 127.0.0.1:${down.port}`),
+    );
+    const { pause } = SourceLock.prototype;
+    const spy = vi.spyOn(SourceLock.prototype, 'pause').mockImplementation(function (
+      this: SourceLock,
+      forMs,
+    ) {
+      silent.pause();
+      return pause.call(this, forMs);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const result = await scene.sync(cutover);
+    expect(result?.cutover?.stoppedMs).toBeLessThan(900);
+    for (const { port } of [down, silent])
+      expect(scene.notes).toContainEqual(expect.stringContaining(`${port} will accept writes if`));
+    expect(await limitOf(master)).toBe(1_000_000);
+    silent.resume();
+  });
+
   it('names what is locked but not copied, and refuses to copy nothing', async () => {
     await using scene = await fromServer(bundled, [], { masters: 1 });
     const dry = { ...cutover, dryRun: true };

@@ -1,7 +1,8 @@
 /** Writes to a large key are repeated on the target only where that gives the same state. */
 import { describe, expect, it } from 'vitest';
-import { inTier, needs } from '../helpers/servers/engines.ts';
-import { type Engines, fromServer } from './scene.ts';
+import { describeOn, inTier } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
+import { type Engines, fromServer, sideBySide } from './scene.ts';
 
 const pairs: readonly Engines[] = [
   ['bundled', 'bundled'],
@@ -11,12 +12,14 @@ const pairs: readonly Engines[] = [
 ];
 const words = Array.from({ length: 4000 }, (_, index) => `word number ${index}`);
 
+simulated();
+
 for (const engines of inTier(pairs)) {
-  describe(`large keys from ${engines.join(' to ')}`, needs(...engines), () => {
+  describe(`large keys from ${engines.join(' to ')}`, sideBySide(engines), () => {
     it('repeats what trims a stream, and copies what a group reads', async () => {
       await using scene = await fromServer(engines, [], { masters: 1 });
       const run = async (lines: string): Promise<void> => {
-        for (const line of lines.split('; ')) await scene.from.call(...line.split(' '));
+        await scene.from.run(lines);
         await scene.caughtUp();
       };
       await scene.follow();
@@ -37,3 +40,21 @@ for (const engines of inTier(pairs)) {
     });
   });
 }
+
+describeOn(['bundled'], () => {
+  it('copies a hash for HINCRBY only if its fields expire', async () => {
+    await using scene = await fromServer(['bundled', 'bundled'], [], { masters: 1 });
+    const copiesFor = async (...command: (string | number)[]): Promise<number> => {
+      const { written } = scene;
+      await scene.from.call(...command);
+      await scene.caughtUp();
+      return scene.written - written;
+    };
+    await scene.follow();
+    await copiesFor('HSET', 'hash', ...words);
+    expect(await copiesFor('HINCRBY', 'hash', 'n', 1)).toBe(0);
+    await copiesFor('HEXPIRE', 'hash', 9000, 'FIELDS', 1, 'n');
+    expect(await copiesFor('HINCRBY', 'hash', 'n', 1)).toBe(1);
+    expect(await scene.differences()).toEqual([]);
+  });
+});

@@ -6,7 +6,7 @@ import { restore } from '../../src/operations/restore/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { NewerServer } from '../helpers/fakes/newer-server.ts';
 import { inTier } from '../helpers/servers/engines.ts';
-import type { Client } from './client.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromServer, sideBySide } from './scene.ts';
 
 const plainTypes = `HSET new:hash a 1 b 2; PEXPIREAT new:hash 4000000000000; SET new:string text; RPUSH new:list b a b;
@@ -15,10 +15,6 @@ const plainTypes = `HSET new:hash a 1 b 2; PEXPIREAT new:hash 4000000000000; SET
 const otherTypes = 'XADD new:stream 1 a b; SADD new:members stays expires; HSET metadata:hash a 1';
 const oneMaster = { masters: 1 };
 
-async function run(client: Client, lines: string): Promise<void> {
-  for (const line of lines.split(/;\s+/)) await client.call(...line.split(' '));
-}
-
 const at = ({ port }: NewerServer) => [{ host: '127.0.0.1', port }];
 
 async function asNewer([node]: readonly TestNode[]): Promise<NewerServer> {
@@ -26,6 +22,8 @@ async function asNewer([node]: readonly TestNode[]): Promise<NewerServer> {
   await node?.call('CONFIG', 'SET', 'cluster-announce-port', proxy.port);
   return proxy;
 }
+
+simulated();
 
 for (const engines of inTier<Engines>([
   ['bundled', 'bundled'],
@@ -37,18 +35,18 @@ for (const engines of inTier<Engines>([
       using newer = await NewerServer.inFrontOf(scene.source);
       const source = at(newer);
       await scene.fill(1000);
-      await run(scene.from, plainTypes);
+      await scene.from.run(plainTypes);
       await scene.sync({ source });
       expect(scene.notes.join()).toMatch(/with SCAN instead .* unknown opcode 242/);
       expect(await scene.differences()).toEqual([]);
       await scene.follow({ source });
-      await run(scene.from, 'HSET new:hash c 3; DEL new:set');
+      await scene.from.run('HSET new:hash c 3; DEL new:set');
       expect(await scene.differences()).toEqual([]);
       await scene.stopFollowing();
-      await run(scene.from, 'HDEL new:hash a');
+      await scene.from.run('HDEL new:hash a');
       await scene.sync({ source, until: 'cutover' });
       expect((await scene.verify({ source })).differences).toEqual([]);
-      await run(scene.to, 'HSET new:hash b 0');
+      await scene.to.run('HSET new:hash b 0');
       expect((await scene.verify({ source })).differences).toEqual([{ name: 'new:hash', kind: 'value' }]);
     });
 
@@ -69,7 +67,7 @@ for (const engines of inTier<Engines>([
         using newer = await NewerServer.inFrontOf(scene.source);
         await scene.follow({ source: at(newer) });
         const writes = [write];
-        newer.before = ([name]) => name === 'HGETALL' && writes.pop() && run(scene.from, write);
+        newer.before = ([name]) => name === 'HGETALL' && writes.pop() && scene.from.run(write);
         await scene.from.call('HSET', 'new:large', 'count', 0, 'text', 'x'.repeat(50_000));
         await scene.caughtUp();
         expect(writes).toEqual([]);
@@ -83,7 +81,7 @@ for (const engines of inTier<Engines>([
         config: { 'proto-max-bulk-len': '1mb' },
       });
       using newer = await NewerServer.inFrontOf(scene.source);
-      await run(scene.from, `${otherTypes}; CONFIG SET rdbcompression no`);
+      await scene.from.run(`${otherTypes}; CONFIG SET rdbcompression no`);
       await scene.from.call('SADD', 'huge', 'expires', 'x'.repeat(600_000), 'y'.repeat(600_000));
       const message = await scene.sync({ source: at(newer) }).catch(String);
       for (const text of [
@@ -101,11 +99,11 @@ for (const engines of inTier<Engines>([
       await using scene = await fromServer(engines, [], oneMaster);
       using newer = await asNewer(scene.target.masters);
       const seeds = at(newer);
-      await run(scene.from, plainTypes);
+      await scene.from.run(plainTypes);
       await scene.sync({ seeds });
       // After a write command on the target, only the fingerprints show that its keys are copies.
-      await run(scene.to, 'DEL nothing');
-      await run(scene.from, 'HSET new:hash c 3; HSET new:fields c 3');
+      await scene.to.run('DEL nothing');
+      await scene.from.run('HSET new:hash c 3; HSET new:fields c 3');
       await scene.sync({ seeds });
       expect((await scene.verify({ seeds })).differences).toEqual([]);
       const dir = join(scene.dir, 'backup');
@@ -115,7 +113,7 @@ for (const engines of inTier<Engines>([
       newer.before = ([name]) => commands.push(name);
       for await (const _ of restore({ seeds, dir }));
       expect(commands).toContain('HGETALL');
-      await run(scene.to, 'HSET new:hash c 4');
+      await scene.to.run('HSET new:hash c 4');
       await expect(scene.sync({ seeds })).rejects.toThrow('- new:hash');
     });
 
@@ -124,7 +122,7 @@ for (const engines of inTier<Engines>([
         await using scene = await fromServer(engines, [], oneMaster);
         using source = await NewerServer.inFrontOf(scene.source);
         using target = await asNewer(scene.target.masters);
-        await run(scene.from, `HSET new:hash a 1; ${otherTypes}`);
+        await scene.from.run(`HSET new:hash a 1; ${otherTypes}`);
         await scene.sync({ source: at(source), seeds: at(target) });
         expect(target.restored).toEqual(new Set(['new:hash', 'new:stream', 'new:members', 'metadata:hash']));
         expect(await scene.differences()).toEqual([]);

@@ -2,10 +2,13 @@ import { expect, it, vi } from 'vitest';
 import { Copier } from '../../src/steps/sync-keys/copier.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { KeySender } from '../../src/transfer/write/key-sender.ts';
-import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
+import { describeOn, hasTurn, runsSlowTests } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromServer, handOver, moveSlots } from './scene.ts';
 
 const jobs = Array.from({ length: 5000 }, (_, index) => `job number ${index}`);
+
+simulated();
 
 describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
   const engines: Engines = [engine, engine];
@@ -60,7 +63,8 @@ describeOn(['bundled', 'valkey-9', 'redis-8.8'], (engine) => {
     expect(await scene.from.call('INCR', 'a')).toBe(1);
   });
 
-  it.each([['key:0'], ['key:0', 'other']])(
+  const raced = [['key:0'], ['key:0', 'other']];
+  it.each(raced.filter((_, turn) => hasTurn(engine, turn, ['valkey-9', 'redis-8.8'])))(
     'names a key that it has overwritten before the report of a write arrived (%#)',
     async (...keys) => {
       await using scene = await fromServer(engines, [], { masters: 1 });

@@ -4,7 +4,6 @@ import { readSnapshot } from '../../src/client/snapshot.ts';
 import { Pace } from '../../src/context/throttle/pace.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { addNode } from '../../src/operations/add-node/run.ts';
-import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { inTier, runsSlowTests, titleOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -16,16 +15,13 @@ import {
   handOver,
   infoOf,
   moveSlots,
+  release,
   Scene,
   sideBySide,
 } from './scene.ts';
 
 const library = (name: string, answer: number): string =>
   `#!lua name=${name}\nredis.register_function('${name}', function() return ${answer} end)`;
-
-async function release({ port }: { readonly port: number }): Promise<void> {
-  for await (const _ of releaseSource({ source: [{ host: '127.0.0.1', port }] }));
-}
 
 for (const engine of inTier(['bundled', 'valkey-9'])) {
   const engines: Engines = [engine, engine];

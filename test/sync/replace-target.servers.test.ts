@@ -4,9 +4,12 @@ import { describe, expect, it } from 'vitest';
 import { releaseSource } from '../../src/operations/sync/run.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromCluster, fromServer } from './scene.ts';
 
 const bundled: Engines = ['bundled', 'bundled'];
+
+simulated();
 
 it('stops when the target evicts keys while the source is idle', async () => {
   await using scene = await fromServer(bundled, [], {

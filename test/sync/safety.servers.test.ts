@@ -1,14 +1,9 @@
 import { expect, it } from 'vitest';
-import { releaseSource } from '../../src/operations/sync/run.ts';
 import { startSentinel } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { clusterOn, fromServer, Scene } from './scene.ts';
-
-async function release({ port }: { readonly port: number }): Promise<void> {
-  for await (const _ of releaseSource({ source: [{ host: '127.0.0.1', port }] }));
-}
+import { clusterOn, fromServer, release, Scene } from './scene.ts';
 
 it('follows a master under Sentinels through a failover', async () => {
   const group = await startSentinel();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TribEvent } from '../../src/context/events.ts';
 import { failover } from '../../src/operations/failover/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
-import { type SyncOptions, sync } from '../../src/operations/sync/run.ts';
+import { releaseSource, type SyncOptions, sync } from '../../src/operations/sync/run.ts';
 import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
 import { defaultMoveOptions, type Engine } from '../../src/plan/plan.ts';
 import type { SyncResult, Verification } from '../../src/plan/reports.ts';
@@ -180,4 +180,12 @@ export async function handOver(cluster: TestCluster, master: TestNode): Promise<
 
 export async function infoOf(node: TestNode, name: string): Promise<string> {
   return new RegExp(`^${name}:(.*)\r$`, 'm').exec(String(await node.call('INFO', 'everything')))?.[1] ?? '';
+}
+
+/** Releases a source, and returns the warnings. */
+export async function release(...nodes: Nodes): Promise<string[]> {
+  const notes: string[] = [];
+  for await (const event of releaseSource({ source: nodes.map(({ port }) => ({ host: '127.0.0.1', port })) }))
+    if (event.type === 'note') notes.push(event.message);
+  return notes;
 }

@@ -74,7 +74,11 @@ export const syncUnderFaults: Scenario = {
 };
 
 /** Throws if trib has done something wrong. "questions": it asked for --replace-target, although nobody else writes to the target. */
-export async function searchSync(seed: number, engines: Engines, log: (line: string) => void): Promise<Counts> {
+export async function searchSync(
+  seed: number,
+  engines: Engines,
+  log: (line: string) => void,
+): Promise<Counts> {
   const random = seededRandom(seed);
   const config = { 'repl-backlog-size': pick(['16kb', '10mb'], random), ...quickFailovers };
   await using scene = await fromCluster(

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import type { Words } from './client.ts';
 import { fromServer } from './scene.ts';
 import { inDatabase, keysOn } from './selection.shared.ts';
@@ -9,6 +10,8 @@ import { inDatabase, keysOn } from './selection.shared.ts';
 function sets(count: number, value: string): Words[] {
   return Array.from({ length: count }, (_, index) => ['SET', `key:${index}`, value]);
 }
+
+simulated();
 
 describeOn(['bundled', 'valkey-9'], (engine) => {
   it('follows one database into database 0', async () => {

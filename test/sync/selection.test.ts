@@ -4,8 +4,11 @@ import { describe, expect, it } from 'vitest';
 import { savedSelection } from '../../src/core/selection.ts';
 import { Scope } from '../../src/transfer/live/scope.ts';
 import { trib } from '../helpers/programs/run.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { fromServer } from './scene.ts';
 import { inDatabase, keysOn } from './selection.shared.ts';
+
+simulated();
 
 describe('a scope', () => {
   it('has prefixes that cover its keys', () => {

@@ -3,9 +3,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { TestNode } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromCluster, fromServer, moveSlots } from './scene.ts';
 
 const bundled: Engines = ['bundled', 'bundled'];
+
+simulated();
 
 describe('the target of a sync', () => {
   it('keeps its keys unless the user decides', async () => {

@@ -2,8 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/core/random.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { inTier, runsSlowTests } from '../helpers/servers/engines.ts';
+import { hasTurn, inTier, runsSlowTests } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromCluster, fromServer, handOver, moveSlots, sideBySide } from './scene.ts';
 
 const pairs: readonly Engines[] = [
@@ -15,6 +16,10 @@ const random = seededRandom(1);
 
 for (const engines of inTier(pairs)) {
   describe(`a sync from ${engines.join(' to ')}`, sideBySide(engines), () => {
+    if (engines[0] === 'bundled') simulated();
+    // For what depends on trib alone, one direction between real servers is enough.
+    const runs = (turn: number) => hasTurn(engines[0], turn, ['redis-8.8', 'valkey-9']);
+
     it('continues after a broken link without a full copy', async () => {
       await using scene = await fromServer(engines);
       await scene.fill(200);
@@ -28,16 +33,17 @@ for (const engines of inTier(pairs)) {
       expect(scene.written).toBe(201);
     });
 
-    it('deletes in a second full copy what was deleted meanwhile', async () => {
-      await using scene = await fromServer(engines, ['--repl-backlog-size', '16kb']);
-      await scene.fill(1100);
-      await scene.sync();
-      await scene.from.call('DEL', 'key:1000', 'key:1001');
-      await scene.fill(500, 'x'.repeat(1000));
-      expect(await scene.sync()).toMatchObject({ written: 1098, deleted: 2 });
-      expect(scene.notes.join()).toContain('repl-backlog-size');
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runs(1))
+      it('deletes in a second full copy what was deleted meanwhile', async () => {
+        await using scene = await fromServer(engines, ['--repl-backlog-size', '16kb']);
+        await scene.fill(1100);
+        await scene.sync();
+        await scene.from.call('DEL', 'key:1000', 'key:1001');
+        await scene.fill(500, 'x'.repeat(1000));
+        expect(await scene.sync()).toMatchObject({ written: 1098, deleted: 2 });
+        expect(scene.notes.join()).toContain('repl-backlog-size');
+        expect(await scene.differences()).toEqual([]);
+      });
 
     for (const side of ['source', 'target'] as const) {
       it(`follows a failover of the ${side} without a full copy`, async () => {
@@ -101,20 +107,21 @@ for (const engines of inTier(pairs)) {
       expect(String(await scene.to.call('GET', 'b'))).toBe('6');
     });
 
-    it('brings back a key that expired on the target before its renewal arrived', async () => {
-      await using scene = await fromServer(engines);
-      await scene.fill(1);
-      await scene.from.call('SET', 'session', 'x', 'PX', 1000);
-      await scene.sync();
-      await scene.from.call('SET', 'session', 'x', 'EX', 2000);
-      await until(async () => (await scene.to.call('EXISTS', 'session')) === 0, 'the expiry');
-      // Without this, the counts of the target would spare the comparison.
-      await scene.to.call('DEL', 'no such key');
-      expect(await scene.sync()).toMatchObject({ isContinued: true });
-      expect(await scene.differences()).toEqual([]);
-    });
+    if (runs(0))
+      it('brings back a key that expired on the target before its renewal arrived', async () => {
+        await using scene = await fromServer(engines);
+        await scene.fill(1);
+        await scene.from.call('SET', 'session', 'x', 'PX', 1000);
+        await scene.sync();
+        await scene.from.call('SET', 'session', 'x', 'EX', 2000);
+        await until(async () => (await scene.to.call('EXISTS', 'session')) === 0, 'the expiry');
+        // Without this, the counts of the target would spare the comparison.
+        await scene.to.call('DEL', 'no such key');
+        expect(await scene.sync()).toMatchObject({ isContinued: true });
+        expect(await scene.differences()).toEqual([]);
+      });
 
-    if (runsSlowTests(engines[0]))
+    if (runs(1))
       it('leaves keys alone that expire on the source after the cutover, even if it runs again', async () => {
         await using scene = await fromServer(engines);
         await scene.from.call('SET', 'session', 'x', 'PX', 700);
@@ -171,22 +178,23 @@ for (const engines of inTier(pairs)) {
       expect(scene.written).toBe(201);
     });
 
-    for (const denial of [
+    for (const [turn, denial] of [
       ['--user', 'default', 'on', 'nopass', '~*', '+@all', '-@admin', '-memory'],
       ['--rename-command', 'PSYNC', 'other'],
-    ]) {
-      it(`copies once with SCAN, and refuses to follow, if ${denial[0]} denies PSYNC`, async () => {
-        await using scene = await fromServer(engines, denial);
-        await scene.fill(200);
-        for (const end of ['stopped', 'cutover'] as const)
-          await expect(scene.sync({ until: end })).rejects.toThrow('which denies PSYNC');
-        await scene.sync();
-        expect(scene.notes.join()).toContain('Writers must be stopped');
-        await scene.from.call('FLUSHALL');
-        await scene.fill(50, 'second');
-        expect(await scene.sync()).toMatchObject({ written: 50, deleted: 150 });
-        expect(await scene.differences()).toEqual([]);
-      });
+    ].entries()) {
+      if (runs(turn))
+        it(`copies once with SCAN, and refuses to follow, if ${denial[0]} denies PSYNC`, async () => {
+          await using scene = await fromServer(engines, denial);
+          await scene.fill(200);
+          for (const end of ['stopped', 'cutover'] as const)
+            await expect(scene.sync({ until: end })).rejects.toThrow('which denies PSYNC');
+          await scene.sync();
+          expect(scene.notes.join()).toContain('Writers must be stopped');
+          await scene.from.call('FLUSHALL');
+          await scene.fill(50, 'second');
+          expect(await scene.sync()).toMatchObject({ written: 50, deleted: 150 });
+          expect(await scene.differences()).toEqual([]);
+        });
     }
   });
 }

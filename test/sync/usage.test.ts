@@ -4,16 +4,15 @@ import { expect, it } from 'vitest';
 import type { SyncOptions } from '../../src/operations/sync/run.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { type Engines, fromServer } from './scene.ts';
 
 type Scene = Awaited<ReturnType<typeof fromServer>>;
 const bundled: Engines = ['bundled', 'bundled'];
 
-async function run({ from }: Scene, lines: string): Promise<void> {
-  for (const line of lines.split('; ')) await from.call(...line.split(' '));
-}
-
 const warningsOf = ({ notes }: Scene): string[] => notes.filter((note) => note.includes('CROSSSLOT'));
+
+simulated();
 
 it('warns of BullMQ without hash tags, once while it follows and again at the cutover', async () => {
   await using scene = await fromServer(bundled);
@@ -53,7 +52,7 @@ it('watches in a dry run, and says what it saw', async () => {
   const watch = async (lines: string, options: Partial<SyncOptions> = {}): Promise<string> => {
     scene.notes.length = 0;
     await scene.sync({ dryRun: true, watchMs: 300, ...options }, async (event) => {
-      if (event.type === 'note' && event.message.startsWith('Watching')) await run(scene, lines);
+      if (event.type === 'note' && event.message.startsWith('Watching')) await scene.from.run(lines);
     });
     return scene.notes.join('\n');
   };

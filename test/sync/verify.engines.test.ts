@@ -9,10 +9,6 @@ import { type Engines, fromCluster, fromServer, sideBySide } from './scene.ts';
 
 const future = 4_000_000_000_000;
 
-async function run(client: Client, lines: string): Promise<void> {
-  for (const line of lines.split('; ').filter(Boolean)) await client.call(...line.split(' '));
-}
-
 const group = 'XADD $ 1 a b; XADD $ 2 a b; XGROUP CREATE $ g 0; XREADGROUP GROUP g c COUNT 1 STREAMS $ >';
 /** By key: how both sides get it, what then happens on the target, and the kind of that difference. */
 const planted = {
@@ -54,7 +50,7 @@ for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))
       await using scene = await fromCluster(engines);
       for (let tag = 0; tag < count / 100; tag++)
         await scene.from.call('MSET', ...Array.from({ length: 200 }, (_, index) => `{${tag}}${index}`));
-      for (const [key, [lines]] of Object.entries(planted)) await run(scene.from, lines.replaceAll('$', key));
+      for (const [key, [lines]] of Object.entries(planted)) await scene.from.run(lines.replaceAll('$', key));
       for (const master of scene.source.masters)
         for (const name of ['gone', 'other']) await master.call('FUNCTION', 'LOAD', library(name, 1));
       await scene.from.call('PFADD', 'counted', 'a', 'b');
@@ -66,7 +62,7 @@ for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))
       for (const options of sources)
         expect(await scene.verify(options)).toMatchObject({ keys: count + 19, differences: [] });
 
-      for (const [key, [, lines]] of Object.entries(planted)) await run(scene.to, lines.replaceAll('$', key));
+      for (const [key, [, lines]] of Object.entries(planted)) await scene.to.run(lines.replaceAll('$', key));
       await scene.to.call('FUNCTION', 'DELETE', 'gone');
       for (const name of ['other', 'added'])
         await scene.to.call('FUNCTION', 'LOAD', 'REPLACE', library(name, 2));
@@ -85,9 +81,9 @@ for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))
 
     it('follows keys into a slot that is half moved', async () => {
       await using scene = await fromServer(engines);
-      await run(scene.from, 'MSET {b}stays x {b}moves x {b}differs x');
+      await scene.from.run('MSET {b}stays x {b}moves x {b}differs x');
       await scene.sync();
-      await run(scene.to, 'SET {b}differs y; SET {b}extra y');
+      await scene.to.run('SET {b}differs y; SET {b}extra y');
       const slot = keySlot('b');
       const [owner, importer] = scene.target.masters as [TestNode, TestNode];
       await importer.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
@@ -105,9 +101,9 @@ for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))
 
     it('ignores what reads do to a stream without being replicated', async () => {
       await using scene = await fromServer(engines);
-      await run(scene.from, group);
+      await scene.from.run(group);
       await scene.sync();
-      await run(scene.from, 'XREADGROUP GROUP g c STREAMS $ 0; XREADGROUP GROUP g idle STREAMS $ 0');
+      await scene.from.run('XREADGROUP GROUP g c STREAMS $ 0; XREADGROUP GROUP g idle STREAMS $ 0');
       expect(await scene.differences()).toHaveLength(1);
       expect(await scene.verify()).toMatchObject({ keys: 1, differences: [] });
     });
@@ -123,7 +119,7 @@ for (const [engines, count] of pairs.filter(([engines]) => isInTier(...engines))
       const config = { ...Object.fromEntries(limits.map((name) => [name, '1'])), rdbcompression: 'no' };
       await using scene = await fromServer(engines, [], { config });
       const lines = `HSET h a 1 b 2; HSET e a 1 b 2; HPEXPIREAT e ${future} FIELDS 1 a; ZADD z 0.1 a 2 b; SADD s 3 1 2; RPUSH l a 1 b; SET t ${'x'.repeat(99)}; ${group}`;
-      for (const client of [scene.from, scene.to]) await run(client, lines);
+      for (const client of [scene.from, scene.to]) await client.run(lines);
       for (const key of 'hzst$') {
         const body = async (client: Client) => ((await client.call('DUMP', key)) as Buffer).subarray(0, -10);
         expect(await body(scene.to), key).not.toEqual(await body(scene.from));

@@ -108,8 +108,10 @@ function commandsFor(
   // After a reshard, trib takes a difference of up to 5 s for the delay of MIGRATE.
   const atMs = farFutureMs + count * 10_000;
   if (kind === 'delete') return { commands: [['DEL', key]], mark: deleted, replaces: () => true };
-  if (kind === 'expire') return { commands: [['PEXPIREAT', key, atMs]], mark: ` ${atMs} `, replaces: isExpiry };
-  if (kind === 'change' && type === 'string') return { commands: [['SET', key, mark]], mark, replaces: () => true };
+  if (kind === 'expire')
+    return { commands: [['PEXPIREAT', key, atMs]], mark: ` ${atMs} `, replaces: isExpiry };
+  if (kind === 'change' && type === 'string')
+    return { commands: [['SET', key, mark]], mark, replaces: () => true };
   const isConsumer = kind === 'change' && type === 'stream';
   const commands = isConsumer ? consume(key, mark) : [additions[type]?.(key, mark) ?? []];
   return { commands, mark, replaces: () => false };

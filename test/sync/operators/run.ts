@@ -90,7 +90,11 @@ export class Run {
     let end = 0;
     for (const match of text.matchAll(/\n(DUMP|RESTORE|DEL|UNLINK)\r\n\$\d+\r\n(\S+)\r/g)) {
       const [all, command, key = ''] = match;
-      this.#accesses.push({ kind: command === 'DUMP' ? reads : 'writes', key, atMs: this.#world.scheduler.timeMs });
+      this.#accesses.push({
+        kind: command === 'DUMP' ? reads : 'writes',
+        key,
+        atMs: this.#world.scheduler.timeMs,
+      });
       end = match.index + all.length;
     }
     this.#rests.set(to, text.slice(end).slice(-50));

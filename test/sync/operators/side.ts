@@ -44,7 +44,11 @@ export async function serverSide(name: string): Promise<Side> {
 }
 
 /** `keys` are those whose slots a reshard with MIGRATE may move. */
-export async function clusterSide(name: string, hasReplicas: boolean, keys: readonly string[]): Promise<Side> {
+export async function clusterSide(
+  name: string,
+  hasReplicas: boolean,
+  keys: readonly string[],
+): Promise<Side> {
   // Two masters cannot vote for a replica.
   const shape = hasReplicas ? { masters: 3, replicas: 1 } : { masters: 2 };
   const config = hasReplicas ? quickFailovers : { 'cluster-node-timeout': '3000' };

@@ -15,7 +15,17 @@ const actionsPerSeed = 8;
 const hangMs = 90_000;
 const advisedFlags: readonly Flag[] = ['--start-over', '--allow-data-loss', '--replace-target'];
 const endings = ['--once', '--cutover'] as const;
-const actions = [...endings, ...endings, 'follow', 'follow', 'split', '--release', 'fault', 'fault', 'fault'] as const;
+const actions = [
+  ...endings,
+  ...endings,
+  'follow',
+  'follow',
+  'split',
+  '--release',
+  'fault',
+  'fault',
+  'fault',
+] as const;
 /** About as many as trib sends in a round that copies a key. */
 const packetsPerRound = 16;
 
@@ -28,7 +38,8 @@ export const cutovers: Scenario = {
     const keys = keysWith(oneIn(2) ? allTypes : [world.pick(allTypes)]);
     const a = await (oneIn(3) ? serverSide('A') : clusterSide('A', oneIn(3), keys));
     const b = await clusterSide('B', oneIn(3), keys);
-    for (const { name, shape, nodes } of [a, b]) world.log(`${name} is ${shape}: ${nodes.map(({ port }) => port)}`);
+    for (const { name, shape, nodes } of [a, b])
+      world.log(`${name} is ${shape}: ${nodes.map(({ port }) => port)}`);
     const story = new Story(world, new Application(world, a, 0), new Application(world, b, 1), keys);
     await story.tell();
     return story.counts;
@@ -56,7 +67,10 @@ class Story {
   }
 
   async tell(): Promise<void> {
-    await this.#a.write(this.#keys.filter(() => !this.#oneIn(4)), ['add']);
+    await this.#a.write(
+      this.#keys.filter(() => !this.#oneIn(4)),
+      ['add'],
+    );
     for (let left = actionsPerSeed; left > 0; left--) {
       if (!this.#oneIn(3)) await this.#writer().write(this.#someKeys());
       const action = this.#world.pick(left === 1 ? endings : actions);
