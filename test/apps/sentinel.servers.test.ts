@@ -86,7 +86,7 @@ describe('a failover by Sentinels', () => {
     await until(async () => (await reader.get('after')) === 'failover', 'the write on a replica');
     await until(async () => (await writer.publish('news', 'new master')) === 1, 'the subscription');
     await until(() => received.includes('new master'), 'the message');
-  }, 60_000);
+  });
 
   it('is followed by node-redis', async () => {
     const client = createSentinel({
@@ -108,7 +108,7 @@ describe('a failover by Sentinels', () => {
     );
     expect(await client.get('before')).toBe('failover');
     expect(await client.get('after')).toBe('failover');
-  }, 60_000);
+  });
 
   it('is followed by redis-py', async () => {
     const ports = group.sentinels.map(({ port }) => String(port));

@@ -1,11 +1,29 @@
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { SentinelOptions } from '../../src/testing/index.ts';
 import { startSentinel } from '../../src/testing/index.ts';
-import { start, useSetUp } from './sentinel.shared.ts';
+import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 
-useSetUp();
+async function start(options?: SentinelOptions) {
+  const group = await startSentinel(options);
+  const redis = new Redis({
+    sentinels: group.addresses,
+    name: group.name,
+    password: options?.config?.['requirepass'] ?? '',
+    sentinelRetryStrategy: () => 10,
+  });
+  // The connection to the killed master.
+  redis.on('error', () => {});
+  onTestFinished(() => {
+    redis.disconnect();
+    return group.stop();
+  });
+  return { group, redis };
+}
 
 describe('startSentinel', () => {
   it('the Sentinels promote a replica on request', async () => {
@@ -33,5 +51,47 @@ describe('startSentinel', () => {
       readdirSync(tmpdir()).filter((name) => name.startsWith(`trib-testing-${process.pid}-`));
     await (await startSentinel({ sentinels: 1, replicas: 0 })).stop();
     expect(files()).toEqual([]);
+  });
+});
+
+describe('startSentinel under faults', () => {
+  simulated();
+
+  it('a replica takes over from a killed master, which then returns as a replica', async () => {
+    const { group, redis } = await start({ replicas: 2, config: { requirepass: 'secret' } });
+    const first = group.master;
+    await redis.set('a', 1);
+    await group.ready();
+    await first.kill();
+    expect(await redis.get('a')).toBe('1');
+    await group.ready();
+    expect(group.events).toContainEqual({ type: 'promoted', node: group.master });
+    expect([group.master !== first, group.replicas.length]).toEqual([true, 1]);
+    await group.heal();
+    expect([first.role, group.replicas.length]).toEqual(['replica', 2]);
+  });
+
+  it('a master that is cut off loses its role, and follows the new one afterwards', async () => {
+    const { group } = await start({ replicas: 1 });
+    const first = group.master;
+    group.partition(first);
+    await until(() => group.replicas.length === 0, 'the promotion');
+    await first.call('SET', 'lost', 'x');
+    await group.heal();
+    expect([group.master !== first, first.role]).toEqual([true, 'replica']);
+    expect(await group.master.call('EXISTS', 'lost')).toBe(0);
+  });
+
+  it('a minority of the Sentinels cannot promote a replica', async () => {
+    const { group } = await start();
+    const [one, two, last] = group.sentinels;
+    await one?.kill();
+    await two?.kill();
+    await group.master.kill();
+    const isDown = async (): Promise<string> => String(await last?.call('SENTINEL', 'MASTER', group.name));
+    await until(async () => (await isDown()).includes('s_down'), 'the master to be down');
+    expect(() => group.master).toThrow(/not named a running master/);
+    await group.heal();
+    expect(group.master.isRunning).toBe(true);
   });
 });

@@ -5,8 +5,11 @@ import { readData } from '../../helpers/data/readable-data.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 let running: Standalone[] = [];
+simulated();
+
 afterEach(async () => {
   for (const server of running) await server.stop();
   running = [];

@@ -11,8 +11,11 @@ import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { inTier, needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 const closers: (() => unknown)[] = [];
+simulated();
+
 afterEach(async () => {
   for (const close of closers.splice(0).reverse()) await close();
 });

@@ -82,5 +82,5 @@ describe('Sentinels and servers with TLS, users and passwords', needs('redis-ser
         async () => (await sentinel.instance('MASTER', 'mymaster'))['port'] !== before?.['port'],
         'the new master',
       );
-  }, 60_000);
+  });
 });

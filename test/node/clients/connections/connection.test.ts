@@ -3,10 +3,13 @@ import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk, request } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { simulated } from '../../../sim/world/vitest.ts';
 
 const PONG = '+PONG\r\n';
 
 describe('client connections', () => {
+  simulated();
+
   let node: RunningNode;
   let log: string[];
   const open = (): Promise<TextSocket> => TextSocket.open(node.port);

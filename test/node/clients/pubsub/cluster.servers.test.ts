@@ -34,7 +34,7 @@ describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
       );
     }
     await cluster.untilAgreed();
-  }, 60_000);
+  });
   afterAll(() => cluster?.stop());
 
   /** Opens a subscriber on every node. */

@@ -157,5 +157,5 @@ describe('random commands with client-side caching', needs('redis-server'), () =
     } finally {
       for (const side of sides) side.close();
     }
-  }, 120_000);
+  });
 });

@@ -1,29 +1,19 @@
 /** Atomic slot migrations that do not succeed: the source keeps its slots and keys, and the target deletes its copies. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import {
-  type ClusterEngine,
-  type ClusterMember,
-  MixedCluster,
-} from '../../../helpers/servers/mixed-cluster.ts';
+import type { ClusterEngine, ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { startNodes } from '../start.ts';
 
 const KEY_COUNT = 2000;
 const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, string.rep('x', 5000)) end";
-
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
 
 /** Three masters, and a replica of the second. The keys are in slot 0. */
 async function start(
   engines: readonly ClusterEngine[] = ['bundled', 'bundled', 'bundled', 'bundled'],
   directives: readonly string[] = [],
 ): Promise<ClusterMember[]> {
-  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '1500', ...directives]);
-  cluster = mixed;
+  const mixed = await startNodes(engines, ['--cluster-node-timeout', '1500', ...directives]);
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(1).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the replica');
@@ -57,7 +47,7 @@ it('a cancelled migration leaves nothing on the target and its replica', async (
   expect(await keysOn(kept)).toBe(KEY_COUNT);
   const expected = await keysOn(target);
   await until(async () => (await keysOn(replica)) === expected, 'the same keys on the replica');
-}, 60_000);
+});
 
 it('FLUSHALL on the source ends a migration', async () => {
   const [source, target] = await start();
@@ -66,7 +56,7 @@ it('FLUSHALL on the source ends a migration', async () => {
   await source.text('FLUSHALL');
   await until(async () => /Data was flushed|success/.test(await listed(source)), 'the end');
   await until(async () => (await keysOn(target)) === 0, 'no keys on the target');
-}, 60_000);
+});
 
 it('a target that is killed while it imports deletes the copies when it starts again', async () => {
   const [source, target] = await start(
@@ -82,7 +72,7 @@ it('a target that is killed while it imports deletes the copies when it starts a
   await until(async () => (await keysOn(source)) + (await keysOn(target)) === KEY_COUNT, 'each key once');
   const nodes = await target.text('CLUSTER', 'NODES');
   expect(nodes).not.toMatch(/\[\d/);
-}, 60_000);
+});
 
 it('a replica that takes over for a target deletes the copies', async () => {
   const [source, target, , replica] = await start(['bundled', 'bundled-process', 'bundled', 'bundled']);
@@ -92,7 +82,7 @@ it('a replica that takes over for a target deletes the copies', async () => {
   await target.stop();
   await until(async () => (await replica.infoLine('role')) === 'master', 'the promotion');
   await until(async () => (await keysOn(source)) + (await keysOn(replica)) === KEY_COUNT, 'each key once');
-}, 60_000);
+});
 
 it('works with a password and several databases', async () => {
   const [source, target] = await start(undefined, ['--cluster-databases', '3']);
@@ -110,7 +100,7 @@ it('works with a password and several databases', async () => {
   expect(await keysOn(source)).toBe(0);
   await target.text('SELECT', 2);
   expect(await target.text('GET', key)).toBe('in database 2');
-}, 60_000);
+});
 
 it('waits for the writes of a slow script', async () => {
   const [source, target] = await start(undefined, [
@@ -134,4 +124,4 @@ it('waits for the writes of a slow script', async () => {
   expect(await reply).toBe(String(count));
   await until(async () => (await listed(source)).includes('success'), 'the end');
   expect(await target.text('GET', key)).toBe(String(count));
-}, 60_000);
+});

@@ -1,18 +1,12 @@
 /** Atomic slot migration between bundled nodes and Valkey 9, in all directions, while clients write. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { startNodes } from '../start.ts';
 import { keyCount, move, seed, startMasters } from './migration.shared.ts';
-
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
 
 describeOn(['valkey-9'], (server) => {
   it('moves slots in both directions', async () => {
@@ -35,14 +29,13 @@ describeOn(['valkey-9'], (server) => {
     await mixed.untilAgreed();
     const { lostWrites, wrongReads } = await traffic.stop();
     expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
-  }, 60_000);
+  });
 
   it('a bundled replica follows the imports and open slots of its master', async () => {
-    const mixed = await MixedCluster.start(
+    const mixed = await startNodes(
       ['bundled', server, 'bundled', 'bundled'],
       ['--cluster-node-timeout', '3000', '--appendonly', 'no'],
     );
-    cluster = mixed;
     const [source, master, replica] = [0, 1, 3].map((index) => mixed.member(index));
     if (!source || !master || !replica) throw new Error('not started');
     await mixed.join(0, 1, 2);
@@ -58,5 +51,5 @@ describeOn(['valkey-9'], (server) => {
     const open = `[7->-${id}]`;
     await until(async () => (await replica.text('CLUSTER', 'NODES')).includes(open), 'the open slot');
     expect(replica.log.filter((line) => line.includes('CRITICAL'))).toEqual([]);
-  }, 60_000);
+  });
 });

@@ -1,18 +1,12 @@
 /** Atomic slot migration between bundled nodes and Valkey 9, in all directions, while clients write. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { startNodes } from '../start.ts';
 import { keyCount, latest, move, seed, startMasters } from './migration.shared.ts';
-
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
 
 describe('atomic slot migration', () => {
   it('moves slots between bundled nodes without losing a write', async () => {
@@ -33,16 +27,15 @@ describe('atomic slot migration', () => {
     expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
     const after = await copiesOn(ports);
     expect(compareCopies(before, after).filter((line) => !/traffic/.test(String(line)))).toEqual([]);
-  }, 60_000);
+  });
 });
 
 describe('atomic slot migration to a target that does not read', () => {
   it('ends when the source has buffered too much', async () => {
-    const mixed = await MixedCluster.start(
+    const mixed = await startNodes(
       ['bundled', 'bundled-process'],
       ['--client-output-buffer-limit', 'replica 1mb 0 0', '--repl-backlog-size', '1mb'],
     );
-    cluster = mixed;
     await mixed.shareSlots(0, 1);
     const [source, target] = [mixed.member(0), mixed.member(1)];
     await source.meet(target);
@@ -61,5 +54,5 @@ describe('atomic slot migration to a target that does not read', () => {
     }, 'the end of the migration');
     expect(await latest(source)).toContain('client-output-buffer-limit replica was exceeded');
     expect(await source.call('STRLEN', key)).toBe(value.length);
-  }, 60_000);
+  });
 });

@@ -1,27 +1,23 @@
 /** A replica that changes its shard has no data for it until it is in sync, and must not become its master. */
 
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { simulated } from '../../../sim/world/vitest.ts';
+import { startNodes } from '../start.ts';
 
 const KEY_COUNT = 100;
 /** Makes a full synchronisation of the first shard take 10 s. */
 const KEY_DELAY_MICROSECONDS = 100_000;
 const LONG_HISTORY = 3000;
 
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+simulated();
 
 it('does not promote a replica during its first synchronisation, although its offset was higher', async () => {
-  const mixed = await MixedCluster.start(
-    ['bundled-process', 'bundled', 'bundled', 'bundled', 'bundled'],
+  const mixed = await startNodes(
+    ['bundled', 'bundled', 'bundled', 'bundled', 'bundled'],
     ['--cluster-node-timeout', '1500', '--cluster-replica-validity-factor', '0'],
   );
-  cluster = mixed;
   const [master, other, good, moved] = [0, 1, 3, 4].map((index) => mixed.member(index));
   if (!master || !other || !good || !moved) throw new Error('not started');
   await mixed.join(0, 1, 2);

@@ -1,12 +1,9 @@
-import { afterEach, expect, it } from 'vitest';
-import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { expect, it } from 'vitest';
 import { until } from '../../../helpers/servers/servers.ts';
+import { simulated } from '../../../sim/world/vitest.ts';
+import { startNodes } from '../start.ts';
 
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+simulated();
 
 it.each([
   ['from the operator', true],
@@ -14,7 +11,7 @@ it.each([
 ] as const)(
   'Without replica migration, a master that loses its last slot stays a master and logs it (%s)',
   async (_, told) => {
-    cluster = await MixedCluster.start(['bundled', 'bundled'], ['--cluster-allow-replica-migration', 'no']);
+    const cluster = await startNodes(['bundled', 'bundled'], ['--cluster-allow-replica-migration', 'no']);
     const [emptied, target] = [cluster.member(0), cluster.member(1)];
     await emptied.text('CLUSTER', 'ADDSLOTS', 0);
     await target.text('CLUSTER', 'ADDSLOTSRANGE', 1, 16_383);

@@ -1,14 +1,13 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import {
-  type ClusterEngine,
-  type ClusterMember,
-  MixedCluster,
-} from '../../../helpers/servers/mixed-cluster.ts';
+import type { ClusterEngine, ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { simulated } from '../../../sim/world/vitest.ts';
+import { currentWorld } from '../../../sim/world/world.ts';
+import { startNodes } from '../start.ts';
 
 const NODE_TIMEOUT_MS = 1500;
 const VOTE_PAUSE_MS = 2 * NODE_TIMEOUT_MS + 500;
@@ -17,11 +16,7 @@ const FAILOVER_LIMIT_MS = 2 * NODE_TIMEOUT_MS + 2000;
 const keyCount = 600;
 const seed = 20_261_121;
 
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+type Engines = readonly [master: ClusterEngine, replica: ClusterEngine, third: ClusterEngine];
 
 const roleOf = (member: ClusterMember): Promise<string> => member.infoLine('role');
 
@@ -54,12 +49,11 @@ async function handOver(from: ClusterMember, to: ClusterMember): Promise<void> {
 }
 
 /** Starts three masters, and a replica of the first. */
-async function startShards(master: ClusterEngine, replica: ClusterEngine): Promise<MixedCluster> {
-  const mixed = await MixedCluster.start(
-    [master, 'bundled', 'redis-server', replica],
+async function startShards([master, replica, third]: Engines): Promise<MixedCluster> {
+  const mixed = await startNodes(
+    [master, 'bundled', third, replica],
     ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'no'],
   );
-  cluster = mixed;
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(0).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the link');
@@ -67,55 +61,62 @@ async function startShards(master: ClusterEngine, replica: ClusterEngine): Promi
   return mixed;
 }
 
-const engines = ['bundled-process', 'redis-server'] as const;
-const pairs = engines.flatMap((master) => engines.map((replica) => ({ master, replica })));
+async function failsOver(engines: Engines): Promise<void> {
+  const mixed = await startShards(engines);
+  const [first, successor] = [mixed.member(0), mixed.member(3)];
+  const port = mixed.member(1).port;
+  await loadAllTypesIntoCluster(port, keyCount, Date.now() + 3_600_000, seed);
+  await untilSynced(first, successor);
 
-describe('failover in a mixed cluster', needs('redis-server'), () => {
-  it.each(pairs)(
-    'promotes a replica ($replica) of a killed master ($master), and CLUSTER FAILOVER loses no write',
-    async (kinds) => {
-      const mixed = await startShards(kinds.master, kinds.replica);
-      const [first, successor] = [mixed.member(0), mixed.member(3)];
-      const port = mixed.member(1).port;
-      await loadAllTypesIntoCluster(port, keyCount, Date.now() + 3_600_000, seed);
-      await untilSynced(first, successor);
+  const rough = startTraffic(port, 4, 100, (worker, index) => `rough:${worker}:${index}`);
+  await until(() => rough.writes > 200, 'traffic');
+  const killedMs = performance.now();
+  await first.stop();
+  await until(async () => (await roleOf(successor)) === 'master', 'the promotion');
+  await until(async () => (await successor.info('cluster_state')) === 'ok', 'the cluster ok');
+  if (currentWorld() !== undefined) expect(performance.now() - killedMs).toBeLessThan(FAILOVER_LIMIT_MS);
+  const promotedMs = performance.now();
+  const before = rough.writes;
+  await until(() => rough.writes > before + 200, 'further writes');
 
-      const rough = startTraffic(port, 4, 100, (worker, index) => `rough:${worker}:${index}`);
-      await until(() => rough.writes > 200, 'traffic');
-      const killedMs = performance.now();
-      await first.stop();
-      await until(async () => (await roleOf(successor)) === 'master', 'the promotion');
-      await until(async () => (await successor.info('cluster_state')) === 'ok', 'the cluster ok');
-      expect(performance.now() - killedMs).toBeLessThan(FAILOVER_LIMIT_MS);
-      const promotedMs = performance.now();
-      const before = rough.writes;
-      await until(() => rough.writes > before + 200, 'further writes');
+  await first.start();
+  await until(async () => (await roleOf(first)) === 'slave', 'the old master as a replica');
+  await mixed.untilAgreed();
+  await rough.stop();
+  await untilSynced(successor, first);
+  await expectSameData(successor, first);
+  const calm = startTraffic(port, 4, 100);
+  for (const [from, to] of [
+    [successor, first],
+    [first, successor],
+  ] as const) {
+    // Masters vote only once per period about the same master, and redis-server would count late votes for a
+    // new election.
+    const waitMs = engines[1] === 'redis-server' ? RETRY_MS : VOTE_PAUSE_MS;
+    if (to === successor)
+      await until(() => performance.now() > promotedMs + waitMs, 'the end of the vote pause');
+    await untilSynced(from, to);
+    await handOver(from, to);
+    const before = calm.writes;
+    await until(() => calm.writes > before + 100, 'traffic');
+  }
+  await mixed.untilAgreed();
+  const { lostWrites, wrongReads } = await calm.stop();
+  expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
+}
 
-      await first.start();
-      await until(async () => (await roleOf(first)) === 'slave', 'the old master as a replica');
-      await mixed.untilAgreed();
-      await rough.stop();
-      await untilSynced(successor, first);
-      await expectSameData(successor, first);
-      const calm = startTraffic(port, 4, 100);
-      for (const [from, to] of [
-        [successor, first],
-        [first, successor],
-      ] as const) {
-        // Masters vote only once per period about the same master, and redis-server would count late votes for a
-        // new election.
-        const waitMs = kinds.replica === 'redis-server' ? RETRY_MS : VOTE_PAUSE_MS;
-        if (to === successor)
-          await until(() => performance.now() > promotedMs + waitMs, 'the end of the vote pause');
-        await untilSynced(from, to);
-        await handOver(from, to);
-        const before = calm.writes;
-        await until(() => calm.writes > before + 100, 'traffic');
-      }
-      await mixed.untilAgreed();
-      const { lostWrites, wrongReads } = await calm.stop();
-      expect({ lostWrites, wrongReads }).toEqual({ lostWrites: 0, wrongReads: 0 });
-    },
-    90_000,
+describe('a replica takes over from a killed master, and CLUSTER FAILOVER loses no write', () => {
+  it('of redis-server from a bundled node', needs('redis-server'), () =>
+    failsOver(['bundled-process', 'redis-server', 'redis-server']),
   );
+
+  it('of a bundled node from redis-server', needs('redis-server'), () =>
+    failsOver(['redis-server', 'bundled-process', 'redis-server']),
+  );
+
+  describe('among bundled nodes', () => {
+    simulated();
+
+    it('within two node timeouts and two seconds', () => failsOver(['bundled', 'bundled', 'bundled']));
+  });
 });

@@ -1,21 +1,12 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-
-let cluster: MixedCluster | undefined;
-const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {
-  cluster = await MixedCluster.start(...args);
-  return cluster;
-};
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+import { startNodes } from '../start.ts';
 
 describe('failures of nodes among redis-servers', needs('redis-server'), () => {
   it('the bundled node votes for a redis-server replica and accepts its promotion', async () => {
-    const mixed = await start(
+    const mixed = await startNodes(
       ['bundled', 'bundled', 'redis-server', 'redis-server', 'redis-server'],
       ['--cluster-node-timeout', '1000', '--repl-ping-replica-period', '1'],
     );
@@ -59,7 +50,7 @@ describe('failures of nodes among redis-servers', needs('redis-server'), () => {
   });
 
   it('the bundled node and redis-server detect failure and recovery of each other', async () => {
-    const mixed = await start(
+    const mixed = await startNodes(
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       ['--cluster-node-timeout', '1000'],
     );

@@ -1,15 +1,10 @@
 /** Clusters of bundled nodes and a newer server: shards, Pub/Sub, forgotten nodes and failovers in both directions. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import type { ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+import { startNodes } from '../start.ts';
 
 const shardOf = (member: ClusterMember): Promise<string> => member.text('CLUSTER', 'MYSHARDID');
 
@@ -25,11 +20,10 @@ async function failOver(from: ClusterMember, to: ClusterMember): Promise<void> {
 
 describeOn(['redis-8', 'valkey-8', 'valkey-9'], (server) => {
   it('share shard ids, PUBLISH and forgotten nodes, and fail over both ways', async () => {
-    const mixed = await MixedCluster.start(
+    const mixed = await startNodes(
       ['bundled', server, 'bundled', server, 'bundled'],
       ['--cluster-node-timeout', '1500', '--cluster-announce-human-nodename', 'named'],
     );
-    cluster = mixed;
     const [first, second, , third, spare] = mixed.members as ClusterMember[] & { length: 5 };
     if (!first || !second || !third || !spare) throw new Error('not started');
     await mixed.join(0, 1, 2);
@@ -58,5 +52,5 @@ describeOn(['redis-8', 'valkey-8', 'valkey-9'], (server) => {
       const id = await spare.id();
       return views.every((view) => !view.includes(id));
     }, 'all nodes to forget the node');
-  }, 90_000);
+  });
 });

@@ -249,5 +249,5 @@ describe('a node killed while it saves nodes.conf', () => {
       }
     }
     expect(acknowledged).toBeGreaterThan(6);
-  }, 60_000);
+  });
 });

@@ -17,7 +17,7 @@ beforeAll(async () => {
     'the replica to accept its master',
   );
   await cluster.untilAgreed();
-}, 60_000);
+});
 afterAll(() => cluster?.stop());
 
 it('a replica redirects reads of keys that may have moved to the target of a migration', async () => {

@@ -1,26 +1,17 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { redisCli } from '../../../helpers/programs/run.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-
-let cluster: MixedCluster | undefined;
-const start = async (...args: Parameters<typeof MixedCluster.start>): Promise<MixedCluster> => {
-  cluster = await MixedCluster.start(...args);
-  return cluster;
-};
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
+import { startNodes } from '../start.ts';
 
 const soonTimeout = ['--cluster-node-timeout', '2000'];
 
 describe('the cluster bus with redis-server', needs('redis-server'), () => {
   it('forms a cluster that passes redis-cli --cluster check', async () => {
-    const mixed = await start(['bundled', 'redis-server', 'bundled', 'redis-server'], soonTimeout);
+    const mixed = await startNodes(['bundled', 'redis-server', 'bundled', 'redis-server'], soonTimeout);
     const [ours, theirs, oursToo, theirsToo] = mixed.members as [
       (typeof mixed.members)[0],
       (typeof mixed.members)[0],
@@ -44,7 +35,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
   });
 
   it('moves slots to and from redis-server', async () => {
-    const mixed = await start(['bundled', 'redis-server', 'redis-server'], soonTimeout);
+    const mixed = await startNodes(['bundled', 'redis-server', 'redis-server'], soonTimeout);
     const [ours, theirs] = [mixed.member(0), mixed.member(1)];
     await mixed.join(0, 1);
     for (const [source, target, slot] of [
@@ -74,7 +65,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
 
   it('replicates in both directions', async () => {
     // Replicas are listed once their offset is not 0, that is, after the master's first PING.
-    const mixed = await start(
+    const mixed = await startNodes(
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       [...soonTimeout, '--repl-ping-replica-period', '1'],
     );
@@ -114,7 +105,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
   });
 
   it('exchanges hostnames', async () => {
-    const mixed = await start(['bundled', 'redis-server', 'bundled'], (index) => [
+    const mixed = await startNodes(['bundled', 'redis-server', 'bundled'], (index) => [
       ...soonTimeout,
       ...(index < 2 ? ['--cluster-announce-hostname', `host-${index}.example`] : []),
     ]);
@@ -133,7 +124,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
 
   it('supports cluster-announce-port and cluster-port', async () => {
     const [announced = 0, bus = 0] = await freePorts(2, systemRandom);
-    const mixed = await start(['bundled', 'redis-server'], (index) =>
+    const mixed = await startNodes(['bundled', 'redis-server'], (index) =>
       index === 0 ? ['--cluster-announce-port', String(announced), '--cluster-port', String(bus)] : [],
     );
     const [ours, theirs] = [mixed.member(0), mixed.member(1)];

@@ -1,11 +1,25 @@
 /** MIGRATE of hashes whose fields expire: Redis 8 and Valkey 9 each accept only their own format. */
-import { expect, it } from 'vitest';
-import { run } from '../../../helpers/data/expiring-hashes.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { hashesWithTimes, LATER, run } from '../../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../../helpers/data/readable-data.ts';
+import type { TestEngine } from '../../../helpers/servers/engines.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { fill, migrate, start, useSetUp } from './expiring-hashes.shared.ts';
+import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
-useSetUp();
+async function start(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
+  const server = await startStandalone(engine, directives);
+  onTestFinished(() => server.stop());
+  return server;
+}
+
+const keys = ['plain', 'small', 'large', 'expires', 'string'];
+
+async function fill({ client }: Standalone): Promise<void> {
+  await run(client, [...hashesWithTimes, ['HSET', 'plain', 'a', 1], ['SET', 'string', 'x', 'PXAT', LATER]]);
+}
+
+const migrate = ({ client }: Standalone, { port }: Standalone): Promise<string> =>
+  client.text('MIGRATE', '127.0.0.1', port, '', 0, 5000, 'KEYS', ...keys);
 
 describeOn(['redis-8', 'valkey-9', 'bundled'], (engine) => {
   it.each(['redis-8.0', 'valkey-9.1'])(
@@ -25,4 +39,28 @@ describeOn(['redis-8', 'valkey-9', 'bundled'], (engine) => {
       expect(await readData([target.port])).toEqual(expected);
     },
   );
+});
+
+describeOn(['redis-8', 'valkey-9'], (engine) => {
+  it('sends them to a bundled node', async () => {
+    const source = await start(engine);
+    const target = await start('bundled');
+    await run(source.client, hashesWithTimes);
+    const expected = await readData([source.port]);
+    expect(await migrate(source, target)).toBe('OK');
+    expect(await readData([target.port])).toEqual(expected);
+  });
+});
+
+describeOn(['redis-server', 'valkey-8'], (engine) => {
+  it('refuses them, and the bundled node keeps them', async () => {
+    const source = await start('bundled');
+    await fill(source);
+    const target = await start(engine);
+    await expect(migrate(source, target)).rejects.toThrow(
+      'ERR Target instance replied with error: ERR DUMP payload version or checksum are wrong',
+    );
+    expect(await source.client.text('EXISTS', ...keys)).toBe('2');
+    expect(await target.client.text('EXISTS', ...keys)).toBe('3');
+  });
 });

@@ -44,5 +44,5 @@ describe('the events of a failover', needs('redis-server'), () => {
     ];
     expect(redis.length).toBeGreaterThan(15);
     expect(sorted(ours)).toEqual(sorted(redis));
-  }, 60_000);
+  });
 });

@@ -1,25 +1,17 @@
-/** What the tests of shutdown-failover.*test.ts share. */
-import { afterEach, expect } from 'vitest';
+/** SHUTDOWN FAILOVER: a replica takes over from a master that stops, long before the node timeout. */
+import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import {
-  type ClusterEngine,
-  type ClusterMember,
-  MixedCluster,
-} from '../../../helpers/servers/mixed-cluster.ts';
+import { describeOn } from '../../../helpers/servers/engines.ts';
+import type { ClusterEngine, ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-
-let cluster: MixedCluster | undefined;
+import { startNodes } from '../start.ts';
 
 /** Starts three masters, and a replica of the first one. */
-export async function start(
-  master: ClusterEngine,
-  replica: ClusterEngine,
-): Promise<readonly ClusterMember[]> {
-  const mixed = await MixedCluster.start(
+async function start(master: ClusterEngine, replica: ClusterEngine): Promise<readonly ClusterMember[]> {
+  const mixed = await startNodes(
     [master, 'bundled', 'bundled', replica],
     ['--cluster-node-timeout', '60000'],
   );
-  cluster = mixed;
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(0).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the link');
@@ -27,7 +19,7 @@ export async function start(
   return mixed.members;
 }
 
-export async function expectHandover(master: ClusterEngine, replica: ClusterEngine): Promise<void> {
+async function expectHandover(master: ClusterEngine, replica: ClusterEngine): Promise<void> {
   const key = `{${slotTags()[0]}}key`;
   const [old, , , successor] = await start(master, replica);
   if (old === undefined || successor === undefined) throw new Error('not started');
@@ -38,9 +30,17 @@ export async function expectHandover(master: ClusterEngine, replica: ClusterEngi
   expect(String(await successor.call('GET', key))).toBe('value');
 }
 
-export function useSetUp(): void {
-  afterEach(async () => {
-    await cluster?.stop();
-    cluster = undefined;
+describeOn(['bundled'], () => {
+  it('from a bundled node to a bundled node', () => expectHandover('bundled-process', 'bundled'));
+
+  it('SHUTDOWN SAFE stops no master with slots', async () => {
+    const [master] = await start('bundled', 'bundled');
+    expect(String(await master?.call('SHUTDOWN', 'SAFE'))).toContain('Errors trying to SHUTDOWN');
+    expect(String(await master?.call('PING'))).toBe('PONG');
   });
-}
+});
+
+describeOn(['valkey-9'], (server) => {
+  it('from a bundled node', () => expectHandover('bundled-process', server));
+  it('to a bundled node', () => expectHandover(server, 'bundled'));
+});
