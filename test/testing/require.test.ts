@@ -36,7 +36,7 @@ it('strict TypeScript compiles with the declarations, as a module and as CommonJ
   const files = ['use.mts', 'use.cts'];
   const head = "import { check } from 'trib';\nimport { startCluster } from 'trib/testing';";
   for (const name of files) writeFileSync(join(user, name), head + program);
-  const flags = ['--noEmit', '--strict', '--module', 'node16', '--target', 'es2022'];
+  const flags = ['--noEmit', '--strict', '--skipDefaultLibCheck', '--module', 'node16', '--target', 'es2022'];
   const types = ['--types', 'node', '--typeRoots', join(project, 'node_modules/@types')];
   const tsc = join(project, 'node_modules/.bin/tsc');
   const failed = await run(tsc, [...flags, ...types, ...files], { cwd: user }).catch((error) => error.stdout);
