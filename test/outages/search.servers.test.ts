@@ -1,13 +1,7 @@
-import { expect, it } from 'vitest';
-import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
-import { searchOutage } from './search.ts';
+import { it } from 'vitest';
+import { trySeed } from '../sim/world/seeds.ts';
+import { outages } from './search.ts';
 
-describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
-  it.each(engine === 'bundled' ? [7, 12, 16, 25, 35, 73, 140] : [16])(
-    'the advice of trib check brings the keys back (seed %i)',
-    async (seed) => {
-      const { violations, log } = await searchOutage(seed, on(engine).engine);
-      expect(violations, log.join('\n')).toEqual([]);
-    },
-  );
-});
+it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('the advice of trib check brings the keys back (seed %i)', (seed) =>
+  trySeed(outages, seed),
+);

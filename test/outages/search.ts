@@ -1,69 +1,44 @@
 /** Causes one to three faults, then does what `trib check` says until the cluster is healthy, and counts the keys. */
-import { seededRandom } from '../../src/core/random.ts';
 import type { Finding, Remedy } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
-import { type Advisor, libraryAdvisor, programAdvisor } from './advisor.ts';
+import { trib } from '../helpers/programs/run.ts';
+import type { Counts, Scenario } from '../sim/world/seeds.ts';
 import { injectedError, Scene } from './scene.ts';
-
-export interface Outcome {
-  /** Empty if every demand holds. */
-  readonly violations: readonly string[];
-  readonly log: readonly string[];
-  readonly rounds: number;
-  readonly commands: number;
-  /** 1 if it took --search-multiple-owners to find all keys. */
-  readonly searches: number;
-  readonly keys: number;
-  /** Keys that are not served, on nodes that trib told the operator to save. */
-  readonly saved: number;
-}
 
 /** Rounds in which trib asks nothing of the operator, and rounds in all. */
 const maxOwnRounds = 3;
 const maxRounds = 8;
 
-/** `program`: a real server; undefined for bundled nodes. */
-export async function searchOutage(
-  seed: number,
-  program?: string,
-  advisor = program === undefined ? libraryAdvisor() : programAdvisor,
-): Promise<Outcome> {
-  const random = seededRandom(seed);
-  const scene = await Scene.start(random, program);
-  try {
+export const outages: Scenario = {
+  name: 'outages',
+  async run(world) {
+    const scene = await Scene.start(world);
     await scene.write();
-    for (let faults = 1 + random.below(3); faults > 0; faults--) {
+    for (let faults = 1 + world.random.below(3); faults > 0; faults--) {
       await scene.write();
       await scene.strike();
-      await scene.pass(scene.pick([200, 200, 3000]));
+      await world.sleep(world.pick([200, 200, 3000]));
     }
-    // Real servers do not stand still between the advice and the command, so let their elections end first.
-    if (!scene.isSimulated) await scene.pass(4000);
-    return await new Operator(scene, advisor).repair();
-  } finally {
-    await scene.cluster.stop();
-  }
-}
+    return new Operator(scene).repair();
+  },
+};
 
 class Operator {
   readonly #scene: Scene;
-  readonly #advisor: Advisor;
-  readonly #violations: string[] = [];
   readonly #saved = new Set<string>();
-  readonly #failed = new Set<string>();
   /** IDs of the nodes in the last findings. */
   #listed = new Set<string>();
   #seeds: string;
   #commands = 0;
   #knowsOfCut = false;
 
-  constructor(scene: Scene, advisor: Advisor) {
+  constructor(scene: Scene) {
     this.#scene = scene;
-    this.#advisor = advisor;
-    this.#seeds = scene.pick(scene.running).address;
+    this.#seeds = scene.world.pick(scene.running).address;
   }
 
-  async repair(): Promise<Outcome> {
+  /** `saved` counts the keys that are not served, on nodes that trib told the operator to save. */
+  async repair(): Promise<Counts> {
     const scene = this.#scene;
     const held = new Set((await Promise.all(scene.cluster.nodes.map((node) => scene.keysOn(node)))).flat());
     const rounds = await this.#untilHealthy();
@@ -77,11 +52,9 @@ class Operator {
     }
     const lost = missing.filter((key) => !this.#saved.has(key));
     if (lost.length > 0)
-      this.#violations.push(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
+      throw new Error(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
     return {
-      violations: this.#violations,
-      log: scene.log,
-      rounds,
+      [`runs of ${rounds} rounds`]: 1,
       searches: Number(searched),
       commands: this.#commands,
       keys: held.size,
@@ -110,21 +83,18 @@ class Operator {
       // If only empty nodes are left, trib asks for a new cluster.
       if (lone !== undefined && !(await this.#follow(lone.remedies ?? []))) return rounds;
       if (problems.length === 0) return rounds;
-      if (this.#violations.some((violation) => violation.startsWith('advised again'))) return rounds;
-      if (ownRounds === maxOwnRounds || rounds === maxRounds) {
-        this.#violations.push(`not healthy after ${rounds} rounds`);
-        return rounds;
-      }
+      if (ownRounds === maxOwnRounds || rounds === maxRounds) throw new Error(`not healthy after ${rounds} rounds`);
       if (lone === undefined && !(await this.#follow(problems.flatMap(({ remedies = [] }) => remedies))))
         ownRounds++;
-      await scene.pass(3000);
+      await scene.world.sleep(3000);
     }
   }
 
   /** Gives trib the addresses of all nodes if it asks for more, or the first does not lead to the cluster. */
   async #check(): Promise<readonly Finding[]> {
     const scene = this.#scene;
-    const findings = await this.#advisor.check(scene, this.#seeds);
+    const { stdout, stderr } = await trib(['check', this.#seeds, '--json']);
+    const findings: Finding[] | undefined = JSON.parse(stdout).findings;
     const all = scene.cluster.nodes.map(({ address }) => address).join();
     const wantsMore =
       findings?.some(
@@ -136,16 +106,15 @@ class Operator {
       return this.#check();
     }
     if (findings === undefined) {
-      if (scene.loading.size === 0) throw new Error(`check fails:\n${scene.log.join('\n')}`);
-      await scene.finishLoading();
-      await scene.pass(1000);
+      if (scene.loading.size === 0) throw new Error(`check fails: ${stdout}${stderr}`);
+      scene.finishLoading();
+      await scene.world.sleep(1000);
       return this.#check();
     }
     this.#listed = new Set(findings.flatMap(({ nodes }) => nodes));
-    scene.log.push(`check ${this.#seeds === all ? 'all' : this.#seeds}`);
     for (const { kind, causedBy, message, cure = '' } of findings)
       if (causedBy === undefined && kind !== 'master-without-replica')
-        scene.log.push(`  ${message} -> ${cure}`);
+        scene.world.log(`  ${message} -> ${cure}`);
     return findings;
   }
 
@@ -183,16 +152,14 @@ class Operator {
   }
 
   async #run(command: string): Promise<boolean> {
-    if (this.#failed.has(command)) this.#violations.push(`advised again: ${command}`);
     this.#commands++;
-    const error = await this.#advisor.run(this.#scene, command.split(' ').slice(1));
-    this.#scene.log.push(`$ ${command}: ${error ?? 'done'}`);
+    const words = command.split(' ').slice(1);
+    const { code, stderr } = await this.#scene.repair(words[0] === 'wait' ? words : [...words, '--yes']);
+    // Exit code 1 without an error: other problems are left.
+    if (code === 0 || (code === 1 && stderr === '')) return true;
     // The injected failure passes, so the same command is the right advice after it.
-    if (error !== undefined && !error.includes(injectedError) && !this.#revealsCut(error)) {
-      this.#failed.add(command);
-      this.#violations.push(`failed: ${command}`);
-    }
-    return error === undefined;
+    if (stderr.includes(injectedError) || this.#revealsCut(stderr)) return false;
+    throw new Error(`${command} exits with ${code}: ${stderr}`);
   }
 
   /**
@@ -227,14 +194,14 @@ class Operator {
         )[0];
         if (node === undefined) return false;
         if (!node.isRunning) await node.restart({ data: scene.fates.get(node) === 'data' });
-        scene.log.push(`started ${node.address}`);
+        scene.world.log(`started ${node.address}`);
         return true;
       }
       case 'list': {
         const node = scene.cluster.nodes.find((one) => this.#hasFiles(one) && !this.#listed.has(one.id));
         if (node === undefined || !text.includes('start it')) return false;
         await node.restart();
-        scene.log.push(`started ${node.address}, which no node lists`);
+        scene.world.log(`started ${node.address}, which no node lists`);
         return true;
       }
       case 'save':
@@ -245,7 +212,7 @@ class Operator {
         this.#knowsOfCut = true;
         return true;
       case 'wait':
-        if (ids !== undefined) await scene.finishLoading();
+        if (ids !== undefined) scene.finishLoading();
         return true;
       default:
         return false;
