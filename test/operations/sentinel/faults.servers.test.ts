@@ -10,8 +10,8 @@ async function groupOf(replicas: number) {
   const group = await startSentinel({ replicas, config: { 'repl-diskless-sync-delay': '0' } });
   onTestFinished(() => group.stop());
   for (const sentinel of group.sentinels) {
-    // A Sentinel promotes no replica whose INFO is three periods old, and asks one without a link each second.
-    await sentinel.call('SENTINEL', 'DEBUG', 'info-period', 500);
+    // A replica without its master is asked once a second, and is not promoted with INFO older than three periods.
+    await sentinel.call('SENTINEL', 'DEBUG', 'info-period', 1000);
     await sentinel.call('SENTINEL', 'SET', group.name, 'down-after-milliseconds', 60_000);
   }
   await group.master.call('MSET', 'a', 1, 'b', 2, 'c', 3);
