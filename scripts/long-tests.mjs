@@ -19,9 +19,8 @@ const searches = {
     args: '[ROUNDS [SEED]]',
   },
   crash: {
-    does: 'kills trib after each command that it sends, then runs resume or fix',
-    env: { TRIB_CRASH_POINTS: 'all' },
-    vitest: ['test/e2e/failures/crash-points.'],
+    does: 'kills trib at any packet of a move or a change of members, then runs resume or fix',
+    args: '[RUNS [SEED]]',
   },
   cutovers: {
     does: 'lets 300 operators sync, cut over, release and go back under faults, and looks for undone writes',
@@ -33,7 +32,7 @@ const searches = {
   },
   failovers: {
     does: 'kills masters while slots move',
-    args: '[ROUNDS [SEED [ENGINE]]]',
+    args: '[RUNS [SEED]]',
   },
   hazards: {
     does: 'runs each command against full, lagging and restricted targets, and 50 seeds on healthy ones',
@@ -60,9 +59,8 @@ const searches = {
     args: '[RUNS [SEED [AT_ONCE]]]',
   },
   losses: {
-    does: 'moves 20,000 keys under writes: 50 seeds with a target that drops 5% of them, and 50 with a healthy one',
-    env: { TRIB_SEEDS: '50' },
-    vitest: ['test/engine/busy-account.'],
+    does: 'moves 20,000 keys under writes, to a target that drops 5% of them or to a healthy one',
+    args: '[RUNS [SEED]]',
   },
   networks: {
     does: 'runs each command behind a load balancer, forwarded ports and a proxy, and beside another cluster',
@@ -71,7 +69,7 @@ const searches = {
   },
   outages: {
     does: 'causes one to three faults, follows the advice of trib check, and counts the keys',
-    args: '[RUNS [SEED [SERVER]]]',
+    args: '[RUNS [SEED]]',
   },
   pairs: {
     does: 'runs each command that changes a cluster right after each other one, on servers with their default settings',

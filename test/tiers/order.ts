@@ -15,7 +15,6 @@ const longest = [
   'e2e/failures/crash-points.servers',
   'engine/healthy.servers',
   'e2e/moves/main-job.engines',
-  'engine/plans-under-failover.servers',
   'engine/account.servers',
   'engine/failover.servers',
   'engine/hazards.engines',
