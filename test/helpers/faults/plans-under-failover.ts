@@ -3,12 +3,14 @@
  * over the slots, and clients that write meanwhile.
  */
 
+import { deepEqual, ok } from 'node:assert/strict';
+import { countSlots } from '../../../src/cluster/topology.ts';
 import type { TribEvent } from '../../../src/context/events.ts';
 import type { Step } from '../../../src/plan/plan.ts';
 import { type NodeLine, parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { lostOf, startWriters } from '../clients/confirmed-writes.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
-import { type DatasetKey, inspectDataset, loadDataset, makeDataset } from '../data/dataset.ts';
+import { inspectDataset, loadDataset, makeDataset } from '../data/dataset.ts';
 import { slotTags } from '../data/slot-tags.ts';
 import { type LiveCluster, startCluster } from '../servers/clusters.ts';
 import type { TestEngine } from '../servers/engines.ts';
@@ -18,29 +20,23 @@ import { killMaster } from './kill-master.ts';
 const members = 6;
 const keyCount = 3000;
 const allTags = slotTags();
-/** Those that clients write under. */
-const tags = allTags.filter((_, slot) => slot % 100 === 0);
+/** Those that clients write under: all over the slots, and in each of the first, which move first. */
+const tags = allTags.filter((_, slot) => slot < 200 || slot % 100 === 0);
 
 export interface Scene {
   readonly live: LiveCluster;
-  readonly dataset: readonly DatasetKey[];
   /** The three masters, by their first slot. */
-  readonly masters: readonly NodeLine[];
+  readonly masters: readonly [NodeLine, NodeLine, NodeLine];
   /** Kills the process of a master, see killMaster. */
   kill(node: NodeLine): Promise<void>;
-  /** What is lost of all that replicas had confirmed, and of the keys from the beginning. */
-  finish(): Promise<{
-    readonly lostWrites: readonly string[];
-    readonly lost: number;
-    readonly wrong: number;
-  }>;
+  /** Throws if a key or a write that a replica had confirmed is lost. Returns the number of slots of each master, by port. */
+  finish(): Promise<Map<number, number>>;
 }
 
 /** `spares` nodes stand beside the cluster. The caller stops `live`. */
 export async function startScene(engine: TestEngine, spares = 0): Promise<Scene> {
   const live = await startCluster(members, {
     spares,
-    processes: true,
     replicas: 1,
     engine,
     nodeTimeoutMs: 1000,
@@ -54,19 +50,21 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
     .filter(({ slots }) => slots.length > 0)
     .sort((one, other) => (one.slots[0]?.first ?? 0) - (other.slots[0]?.first ?? 0));
   for (const master of masters) await untilReplicated(master);
-  const writers = startWriters(live.ports, tags, 2);
+  const writers = startWriters(live.ports, tags, 4);
   return {
     live,
-    dataset,
-    masters,
+    masters: masters as [NodeLine, NodeLine, NodeLine],
     kill: (node) => killMaster(live, node.port),
     async finish() {
       const acknowledged = await writers.stop();
+      ok(acknowledged.size > 100, `only ${acknowledged.size} writes`);
       const witness = await anyPort(live);
-      await until(async () => (await linesAt(witness)).every(isCalm), 'a cluster without open slots', 10_000);
+      const holders = async () => (await linesAt(witness)).filter(({ slots }) => slots.length > 0);
+      for (const { port } of await holders())
+        await until(async () => (await linesAt(port)).every(isCalm), 'a master without open slots', 10_000);
       const { lost, wrong } = await inspectDataset(witness, dataset);
-      const lostWrites = await lostOf(live.ports, acknowledged);
-      return { lostWrites, lost, wrong };
+      deepEqual([lost, wrong, await lostOf(live.ports, acknowledged)], [0, 0, []]);
+      return new Map((await holders()).map(({ port, slots }) => [port, countSlots(slots)]));
     },
   };
 }
@@ -77,17 +75,15 @@ export interface Incident {
   readonly act: () => Promise<void>;
 }
 
-/** Carries out an operation, with incidents in this order. Returns its events. */
+/** Carries out an operation, with incidents in this order. Throws unless it succeeds. */
 export async function during(
   operation: AsyncGenerator<TribEvent, void>,
   incidents: readonly Incident[],
-): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
+): Promise<void> {
   const ahead = [...incidents];
   let moved = 0;
   for await (const event of operation) {
-    events.push(event);
-    tell(event);
+    if (event.type === 'finished') deepEqual([event.outcome, event.ok], ['done', true]);
     if (event.type === 'slot-moved') moved++;
     const [next] = ahead;
     if (next === undefined) continue;
@@ -98,13 +94,6 @@ export async function during(
     if (isDue) await ahead.shift()?.act();
   }
   if (ahead.length > 0) throw new Error(`the operation ended before ${ahead[0]?.when}`);
-  return events;
-}
-
-/** With TRIB_TEST_TELL, for those who look for a cause. */
-function tell(event: TribEvent): void {
-  if (process.env['TRIB_TEST_TELL'] === undefined || /surveyed|planned|moved/.test(event.type)) return;
-  console.info(Math.round(performance.now()), JSON.stringify(event).slice(0, 250));
 }
 
 export async function linesAt(port: number): Promise<NodeLine[]> {
