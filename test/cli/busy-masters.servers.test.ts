@@ -1,7 +1,7 @@
 /** When trib gives way to other clients, and that it still finishes. `npm run bench -- share` measures how much. */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { poll } from '../../src/core/poll.ts';
 import { changePace } from '../../src/operations/pace/run.ts';
@@ -12,6 +12,7 @@ import { startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys } from '../helpers/servers/clusters.ts';
 import { describeOn, needs } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { endings, load, moveWords, start, useSetUp } from './busy-masters.shared.ts';
 
 useSetUp();
@@ -25,9 +26,11 @@ function gaveWayOn({ code, stdout, stderr }: Ran): number[] {
   ];
 }
 
-describeOn(['redis-server'], (engine) => {
+describe('Beside clients', () => {
+  simulated();
+
   it('A move follows a load that starts and ends on either master, and obeys trib pace', async () => {
-    const live = await start(engine);
+    const live = await start('bundled');
     await fillSlots(live, 400, 20);
     const [seed = ''] = live.addresses;
     const [source = 0, target = 0] = live.ports;
@@ -68,6 +71,7 @@ describeOn(['redis-server'], (engine) => {
     ]);
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, 8000]);
   });
+
 });
 
 describeOn(['redis-server', 'valkey-9'], (engine) => {

@@ -4,6 +4,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
+import { currentWorld } from '../sim/world/world.ts';
 
 export const endings: (() => unknown)[] = [];
 
@@ -16,10 +17,14 @@ export async function start(engine: TestEngine, replicas = 0): Promise<LiveClust
 /** Reads a key without rest, until the result is called. Another master redirects it, which is a load too. */
 export async function load(port = 0): Promise<() => Promise<void>> {
   const connection = await RawConnection.open(port);
-  const reads = Array.from({ length: 200 }, () => ['GET', `{${slotTags()[5460]}}`]);
+  const reads = Array(200).fill(['GET', `{${slotTags()[5460]}}`]);
   let isStopped = false;
   const reading = (async () => {
-    while (!isStopped) await connection.pipeline(reads);
+    while (!isStopped) {
+      await connection.pipeline(reads);
+      // Simulated servers answer in no time.
+      await currentWorld()?.sleep(50);
+    }
     connection.close();
   })();
   const stop = (): Promise<void> => {

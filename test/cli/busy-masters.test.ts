@@ -8,7 +8,10 @@ import { changePace } from '../../src/operations/pace/run.ts';
 import { fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { moveWords, start, useSetUp } from './busy-masters.shared.ts';
+
+simulated();
 
 useSetUp();
 

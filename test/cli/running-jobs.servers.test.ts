@@ -1,42 +1,120 @@
-import { expect, it } from 'vitest';
-import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { countOpenSlots } from '../helpers/data/filled-slots.ts';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { PaceChange } from '../../src/context/jobs/messages.ts';
+import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
+import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { countKeys, slotCountsOf } from '../helpers/servers/clusters.ts';
-import { byDefault, describeOn } from '../helpers/servers/engines.ts';
+import { type RunningProgram, startProgram, startTrib } from '../helpers/programs/running-program.ts';
+import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
+import { needs, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import {
-  expectAllMoved,
-  jobsOf,
-  keysEach,
-  live,
-  seed,
-  slots,
-  startReshard,
-  useSetUp,
-} from './running-jobs.shared.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+const slots = 100;
+const keysEach = 20;
+
+/** Asks the running jobs as `trib pace` does. */
+const jobsOf = (live: LiveCluster, change?: PaceChange): Promise<readonly PacedJob[]> =>
+  changePace({ seeds: live.ports.slice(0, 1).map((port) => ({ host: '127.0.0.1', port })), change });
+let live: LiveCluster;
+let seed: string;
+let running: RunningProgram | undefined;
+
+const startReshard = async (...flags: string[]): Promise<RunningProgram> => {
+  const ends = ['--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)];
+  const program = startTrib(['reshard', seed, ...ends, '--engine', 'migrate', '--yes', ...flags]);
+  running = program;
+  await until(async () => ((await jobsOf(live))[0]?.slots.done ?? 0) > 0, 'slots to be moved');
+  return program;
+};
+
+const expectAllMoved = async (before: readonly number[], program: RunningProgram): Promise<void> => {
+  const { code, stderr } = await program.ended;
+  expect([code, stderr]).toEqual([0, '']);
+  const [first = 0, second = 0, third = 0] = before;
+  expect(await slotCountsOf(live)).toEqual([first - slots, second + slots, third]);
+  expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+};
+
+function useSetUp(engine: TestEngine): void {
+  beforeEach(async () => {
+    live = await startCluster(3, { engine });
+    seed = live.addresses[0] ?? '';
+    await fillSlots(live, slots, keysEach);
+  });
+  afterEach(async () => {
+    running?.signal('SIGKILL');
+    await running?.ended;
+    await live.stop();
+    running = undefined;
+  });
+}
 
 // The jobs move with MIGRATE and find each other in the same way on any server.
-describeOn(byDefault('redis-server'), (engine) => {
-  useSetUp(engine);
+describe('Beside a job', () => {
+  simulated();
+  useSetUp('bundled');
+
+  it('a second reshard, rebalance or drain names the running job; trib pace controls it', async () => {
+    const before = await slotCountsOf(live);
+    const program = await startReshard('--rate', '100');
+    for (const words of [
+      ['reshard', seed, '--from', live.idOf(2), '--to', live.idOf(1), '--slots', '5', '--yes'],
+      ['rebalance', seed, '--weight', `${live.idOf(2)}=3`, '--yes'],
+      ['drain', seed, live.idOf(2), '--yes'],
+    ]) {
+      const { code, stderr } = await trib(words);
+      const job = `A reshard has been running since \\d\\d:\\d\\d \\(\\d+ s\\) on \\S+, process ${program.pid}: \\d+ of 100 slots`;
+      expect([words[0], code, stderr]).toEqual([words[0], 5, expect.stringMatching(job)]);
+      expect(stderr).not.toMatch(/\bfix\b/);
+    }
+    const paused = await trib(['pace', seed, '--pause', '--max-pause', '2']);
+    expect([paused.code, paused.stdout]).toEqual([
+      0,
+      expect.stringContaining('Paused; at most 100 keys a second, pauses up to 2 ms, at most 15% of'),
+    ]);
+    // Wait for the keys in progress.
+    let [now, former] = [0, -1];
+    const keysDone = async (): Promise<number> => (await jobsOf(live))[0]?.keys.done ?? 0;
+    await until(async () => {
+      [former, now] = [now, await keysDone()];
+      return now === former;
+    }, 'the move to pause');
+    const shown = await trib(['pace', seed, '--json']);
+    expect(JSON.parse(shown.stdout).jobs).toMatchObject([{ keys: { done: now }, limits: { paused: true } }]);
+    expect(program.hasEnded).toBe(false);
+    expect((await trib(['pace', seed, '--continue', '--rate', '0'])).code).toBe(0);
+    await expectAllMoved(before, program);
+    const none = await trib(['pace', seed, '--pause']);
+    expect([none.code, none.stderr]).toEqual([1, expect.stringContaining('No trib is changing')]);
+  });
 
   it('fix skips the slots of a running reshard and repairs others', async () => {
     const before = await slotCountsOf(live);
     const program = await startReshard('--rate', '100');
-    const [source, target] = await Promise.all([2, 0].map((i) => RawConnection.open(live.ports[i] ?? 0)));
-    await target?.text('CLUSTER', 'SETSLOT', 16_000, 'IMPORTING', live.idOf(2));
-    await source?.text('CLUSTER', 'SETSLOT', 16_000, 'MIGRATING', live.idOf(0));
+    await live.call(0, 'CLUSTER', 'SETSLOT', 16_000, 'IMPORTING', live.idOf(2));
+    await live.call(2, 'CLUSTER', 'SETSLOT', 16_000, 'MIGRATING', live.idOf(0));
     const fixed = await trib(['fix', seed, '--yes']);
     expect([fixed.code, fixed.stderr]).toEqual([0, '']);
     expect(fixed.stdout).toMatch(/being moved: A reshard has been running .*skipped/);
-    const nodes = (await source?.text('CLUSTER', 'NODES')) ?? '';
-    expect(nodes).not.toContain('[16000');
-    source?.close();
-    target?.close();
+    expect(String(await live.linesOf(2))).not.toContain('[16000');
     expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
     const [first = 0, second = 0, third = 0] = before;
     await expectAllMoved([first + 1, second, third - 1], program);
   });
+
+  it('fix repairs the open slots of a killed job', async () => {
+    const program = await startReshard('--rate', '100');
+    program.signal('SIGKILL');
+    await program.ended;
+    expect(await countOpenSlots(live)).toBeGreaterThan(0);
+    const fixed = await trib(['fix', seed, '--yes']);
+    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+  });
+});
+
+describe('Beside a real process', needs('redis-server'), () => {
+  useSetUp('redis-server');
 
   it('fix skips the open slots of a suspended trib', async () => {
     const before = await slotCountsOf(live);
@@ -51,13 +129,27 @@ describeOn(byDefault('redis-server'), (engine) => {
     await expectAllMoved(before, program);
   });
 
-  it('fix repairs the open slots of a killed job', async () => {
-    const program = await startReshard('--rate', '100');
-    program.signal('SIGKILL');
-    await program.ended;
-    expect(await countOpenSlots(live)).toBeGreaterThan(0);
+  it('fix skips slots that redis-cli is moving', async () => {
+    const before = await slotCountsOf(live);
+    await fillSlots(live, slots, 500);
+    const ends = [
+      '--cluster-from',
+      live.idOf(0),
+      '--cluster-to',
+      live.idOf(1),
+      '--cluster-slots',
+      String(slots),
+    ];
+    const options = ['--cluster-yes', '--cluster-pipeline', '1'];
+    const program = startProgram('redis-cli', ['--cluster', 'reshard', seed, ...ends, ...options]);
+    onTestFinished(() => void program.signal('SIGKILL'));
+    await until(async () => (await countOpenSlots(live)) > 0, 'a slot to be open');
     const fixed = await trib(['fix', seed, '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
-    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
+    expect([program.hasEnded, fixed.code, fixed.stderr]).toEqual([false, 0, '']);
+    expect(fixed.stdout).toMatch(/another tool is connected to .*skipped/);
+    const { code } = await program.ended;
+    const [first = 0, second = 0, third = 0] = before;
+    expect([code, await slotCountsOf(live)]).toEqual([0, [first - slots, second + slots, third]]);
+    expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * 500]);
   });
 });

@@ -11,6 +11,7 @@ import { slotTags } from '../helpers/data/slot-tags.ts';
 import { byDefault, describeOn, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { callEach, numbered } from '../keys/data.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn, handOver, infoOf } from '../sync/scene.ts';
 
 const keys = numbered(`{${slotTags()[0]}}`, 3000);
@@ -48,7 +49,7 @@ async function endTwoMasters(
   const config = {
     'cluster-node-timeout': '1000',
     'cluster-replica-validity-factor': '0',
-    appendonly: 'yes',
+    appendonly: engine === 'bundled' ? 'no' : 'yes',
   };
   await using cluster = await clusterOn(engine, { masters: 3, replicas, config });
   await callEach(cluster, keys, (key) => ['SET', key, 'x']);
@@ -79,7 +80,9 @@ async function endTwoMasters(
   return { error, ended, keysLeft: await survivor?.call('DBSIZE') };
 }
 
-describeOn(byDefault('redis-server'), (engine) => {
+describeOn(byDefault('bundled'), (engine) => {
+  if (engine === 'bundled') simulated();
+
   describe('After two masters of a shard have ended', () => {
     it.each([deletion, move])('a third gets no $command', async (job) => {
       const { error, ended, keysLeft } = await endTwoMasters(engine, job, 2, (master) => master.kill());

@@ -7,6 +7,9 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 describeOnRedis7('movingSlots', (redis7) => {
   let live: LiveCluster;

@@ -1,7 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { allEngines, byDefault, describeOn } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { withPause } from './account.shared.ts';
 import { limit, Scene, succeed, waysOf, worksOn } from './scene.ts';
+
+simulated();
 
 describeOn(allEngines, (engine) => {
   it.each(waysOf(engine, 'reshard'))('counts the keys of a move (%s)', async (way) => {
@@ -11,7 +14,7 @@ describeOn(allEngines, (engine) => {
   });
 });
 
-describeOn(byDefault('bundled', 'redis-server'), (engine) => {
+describeOn(byDefault('bundled'), (engine) => {
   if (worksOn(engine, 'import'))
     it('fails an import that leaves keys on its source, and finishes it the next time', async () => {
       const scene = await Scene.start({ engine, command: 'import', keys: 900 }, onTestFinished);
@@ -22,7 +25,10 @@ describeOn(byDefault('bundled', 'redis-server'), (engine) => {
     });
 
   it('does not count the keys of a repeated restore against the limit', async () => {
-    const scene = await Scene.start({ engine, command: 'restore' }, onTestFinished);
+    const scene = await Scene.start(
+      { engine, command: 'restore', keys: 600, valueBytes: 5000 },
+      onTestFinished,
+    );
     await scene.prepare();
     await succeed(scene.begin());
     await limit(scene.target, 2_500_000, 'noeviction');

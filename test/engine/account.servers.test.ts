@@ -3,12 +3,15 @@ import { fix, type MoveOptions } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { withPause } from './account.shared.ts';
 import { startClients } from './clients.ts';
 import { runToEnd, Scene, succeed, worksOn } from './scene.ts';
 
 // These moves use MIGRATE. Only Valkey differs there: its replicas copy open slots.
-describeOn(byDefault('redis-server', 'valkey-9'), (engine) => {
+describeOn(byDefault('bundled', 'valkey-9'), (engine) => {
+  if (engine === 'bundled') simulated();
+
   it.concurrent('reports the keys of a target that restarts empty', async ({ onTestFinished }) => {
     const scene = await Scene.start({ engine, command: 'reshard', way: 'migrate' }, onTestFinished);
     const ran = await withPause(scene, async () => {

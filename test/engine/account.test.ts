@@ -1,8 +1,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { withPause } from './account.shared.ts';
 import { startClients } from './clients.ts';
 import { Scene } from './scene.ts';
+
+simulated();
 
 it('says in its last line that it cannot tell, if clients delete keys and the user may not take a sample', async () => {
   const scene = await Scene.start({ engine: 'bundled', command: 'reshard', keys: 600 }, onTestFinished);

@@ -6,6 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer, type TestNode } from '../../src/testing/index.ts';
 import { signalled, trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, isRedis6, on } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 
 const page = readFileSync(join(import.meta.dirname, '../../docs/safety.md'), 'utf8');
 const definitions = [...page.matchAll(/^ACL SETUSER .*/gm)].map(([line]) => line.split(' '));
@@ -13,6 +14,7 @@ const definitions = [...page.matchAll(/^ACL SETUSER .*/gm)].map(([line]) => line
 describeOn(
   allEngines.filter((engine) => !isRedis6(engine)),
   (engine) => {
+    if (engine === 'bundled') simulated();
     it('inspects and administers with the documented permissions', async () => {
       const cluster = await startCluster({
         ...on(engine),

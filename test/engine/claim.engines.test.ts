@@ -3,7 +3,10 @@ import { defaultMoveOptions, delNode, type OperationOptions, reshard } from '../
 import type { TestNode } from '../../src/testing/index.ts';
 import { byDefault, describeOn, isRedis6 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { runToEnd, Scene, succeed } from './scene.ts';
+
+simulated();
 
 /** Approves two runs at the same moment. */
 function together(): NonNullable<OperationOptions['approve']> {
@@ -43,6 +46,9 @@ describeOn(byDefault('bundled', 'redis-server'), (engine) => {
       'the end of the claims',
     );
   });
+
+  // The rest is trib's own logic.
+  if (!byDefault('bundled').includes(engine)) return;
 
   it('does not remove a master that has got slots during the prompt', async () => {
     const scene = await start();

@@ -10,6 +10,7 @@ import type { TestNode } from '../../src/testing/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { byDefault, isRedis6, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import {
   type CommandName,
   infoOf,
@@ -62,7 +63,7 @@ const tighten = (policy: string) => (scene: Scene) =>
 async function fillCache({ target }: Scene): Promise<void> {
   await limit(target, 6_000_000, 'allkeys-lru');
   for (let index = 0; (await infoOf(target, 'evicted_keys')) === 0; )
-    await target.send(Array.from({ length: 100 }, () => ['SET', `{a}${index++}`, 'c'.repeat(1000)]));
+    await target.send(Array.from({ length: 40 }, () => ['SET', `{a}${index++}`, 'c'.repeat(5000)]));
   // Otherwise each new connection would evict a key.
   await limit(target, 450_000, 'allkeys-lru');
 }
@@ -345,6 +346,7 @@ function isWayInSample(engine: TestEngine, way: MoveOptions['engine'], { result 
 
 /** The quick cases are those of a reshard without replicas. */
 export function itSurvivesHazards(engine: TestEngine, cases: 'quick' | 'slow'): void {
+  if (engine === 'bundled') simulated();
   for (const [turn, hazard] of hazards.entries()) {
     for (const command of hazard.commands.filter(
       (each) => worksOn(engine, each) && isInSample(engine, each, turn),
@@ -358,10 +360,12 @@ export function itSurvivesHazards(engine: TestEngine, cases: 'quick' | 'slow'): 
           onTestFinished,
         }) => {
           const { hasReplicas } = hazard;
+          // Few large keys cost less, but a stalled replica stops a move only after thousands.
+          const sizes = hasReplicas ? {} : { keys: 600, valueBytes: 5000 };
           await undergo(
             hazard,
             command,
-            await Scene.start({ engine, command, way, hasReplicas }, onTestFinished),
+            await Scene.start({ engine, command, way, hasReplicas, ...sizes }, onTestFinished),
           );
         });
       }

@@ -5,7 +5,10 @@ import { defaultMoveOptions, drain, rebalance } from '../../src/index.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { infoOf, limit, succeed } from './scene.ts';
+
+simulated();
 
 const times = <T>(count: number, make: (index: number) => T): T[] =>
   Array.from({ length: count }, (_, index) => make(index));

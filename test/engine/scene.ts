@@ -85,6 +85,7 @@ export interface SceneOptions {
   readonly way?: trib.MoveOptions['engine'];
   readonly hasReplicas?: boolean | undefined;
   readonly keys?: number | undefined;
+  readonly valueBytes?: number;
 }
 
 /** The first master keeps only these slots, so that emptying it is quick. */
@@ -138,7 +139,7 @@ export class Scene {
 
   /** `onFinished` registers what ends the scene. */
   static async start(options: SceneOptions, onFinished: (stop: () => Promise<void>) => void): Promise<Scene> {
-    const { engine, command, hasReplicas = command === 'failover', keys = 3000 } = options;
+    const { engine, command, hasReplicas = command === 'failover', keys = 3000, valueBytes = 1000 } = options;
     // Valkey needs it for a roll-back.
     const hasThirdMaster = engine.startsWith('valkey') && command !== 'replace-node';
     const cluster = await startCluster({
@@ -160,7 +161,7 @@ export class Scene {
     });
     if (hasThirdMaster) await scene.#addMaster(cluster.spares[0] as TestNode);
     await scene.add(
-      Array.from({ length: keys }, (_, index) => [scene.keyOf(index), `${index}`.padEnd(1000, '.')]),
+      Array.from({ length: keys }, (_, index) => [scene.keyOf(index), `${index}`.padEnd(valueBytes, '.')]),
     );
     return scene;
   }

@@ -22,6 +22,9 @@ import { probeRights } from '../../src/survey/probe-rights.ts';
 import { SizeGuard } from '../../src/transfer/migrate/size-guard.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 /** `replies`: by the beginning of a request. Other requests get OK. */
 async function serve(version: string, fields: string, replies: Record<string, string> = {}) {

@@ -2,13 +2,63 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from '../../src/index.ts';
+import {
+  check,
+  defaultMoveOptions,
+  delNode,
+  type Finding,
+  failover,
+  fix,
+  type TribEvent,
+} from '../../src/index.ts';
 import { backup } from '../../src/operations/backup/run.ts';
-import type { TestNode } from '../../src/testing/index.ts';
+import {
+  type ClusterOptions,
+  startCluster,
+  type TestCluster,
+  type TestNode,
+} from '../../src/testing/index.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { byDefault, describeOn, on, runsSlowTests } from '../helpers/servers/engines.ts';
+import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { filled, keys, killAll, run, served } from './repairs.shared.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+const keys = Array.from({ length: 30 }, (_, index) => `k${index}`);
+
+async function filled(
+  options: ClusterOptions,
+): Promise<{ cluster: TestCluster; master: TestNode; replica: TestNode; other: TestNode }> {
+  const cluster = await startCluster({ config: { 'repl-diskless-sync-delay': '0' }, ...options });
+  onTestFinished(() => cluster.stop());
+  for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  for (const key of keys) await cluster.masterOf(key).call('SET', key, key);
+  await cluster.ready();
+  const [master, other] = cluster.masters as [TestNode, TestNode];
+  return { cluster, master, other, replica: cluster.replicasOf(master)[0] as TestNode };
+}
+
+async function run(operation: AsyncGenerator<TribEvent>): Promise<TribEvent[]> {
+  const events: TribEvent[] = [];
+  for await (const event of operation) events.push(event);
+  return events;
+}
+
+/** Without waiting: exit code 0 of a repair means that the keys are served. */
+async function served({ nodes }: TestCluster): Promise<unknown[]> {
+  const running = nodes.filter(({ isRunning }) => isRunning);
+  return Promise.all(
+    keys.map((key) => Promise.any(running.map((node) => node.call('GET', key))).catch(() => null)),
+  );
+}
+
+async function killAll({ nodes }: TestCluster, victims: readonly TestNode[]): Promise<void> {
+  for (const node of victims) await node.kill();
+  for (const node of nodes.filter(({ isRunning }) => isRunning))
+    await until(
+      async () => String(await node.call('CLUSTER', 'NODES')).match(/,fail/g)?.length === victims.length,
+      'the failures to be noticed',
+    );
+}
 
 async function untilFound(seeds: readonly TestNode[], text: string): Promise<Finding> {
   let found: Finding | undefined;
@@ -30,18 +80,19 @@ async function detach(replica: TestNode): Promise<void> {
 }
 
 describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
-  if (runsSlowTests(engine))
-    it('the advised command replaces all masters by their replicas', async () => {
-      const { cluster, replica } = await filled({ replicas: 1, ...on(engine) });
-      await killAll(cluster, cluster.masters);
-      const { stdout } = await trib(['check', replica.address]);
-      expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
-      const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
-      expect([fixed.code, fixed.stderr]).toEqual([0, '']);
-      const late = await trib(['failover', replica.address, replica.address, '--takeover']);
-      expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
-      expect(await served(cluster)).toEqual(keys);
-    });
+  if (engine === 'bundled') simulated();
+
+  it('the advised command replaces all masters by their replicas', async () => {
+    const { cluster, replica } = await filled({ replicas: 1, ...on(engine) });
+    await killAll(cluster, cluster.masters);
+    const { stdout } = await trib(['check', replica.address]);
+    expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
+    const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
+    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    const late = await trib(['failover', replica.address, replica.address, '--takeover']);
+    expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
+    expect(await served(cluster)).toEqual(keys);
+  });
 
   it('fix takes back a master that lost its nodes.conf', async () => {
     const { cluster, master, other } = await filled(on(engine));
@@ -65,6 +116,23 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     await run(fix({ seeds: [other] }));
     expect(await served(cluster)).toEqual(keys);
   });
+
+  it('check names a missing ACL user, a refused login and maxclients', async () => {
+    const { master, other } = await filled(on(engine));
+    await master.call('ACL', 'SETUSER', 'shop', 'on', '>secret');
+    expect((await untilFound([other], 'ACL user shop: missing')).nodes).toHaveLength(2);
+    await master.call('CONFIG', 'SET', 'requirepass', 'secret');
+    const denied = await trib(['check', other.address]);
+    expect([denied.code, denied.stdout]).toEqual([4, expect.stringContaining('refuses the login')]);
+    await master.call('CONFIG', 'SET', 'requirepass', '');
+    await master.call('CONFIG', 'SET', 'maxclients', 1);
+    await expect(run(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
+      'has reached maxclients',
+    );
+  });
+
+  // The rest is trib's own logic.
+  if (!byDefault('bundled').includes(engine)) return;
 
   it('backup of a master that has lost data needs --partial', async () => {
     const { master, replica, other } = await filled({ replicas: 1, ...on(engine) });
@@ -106,18 +174,14 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     ]);
   });
 
-  if (runsSlowTests(engine))
-    it('check names a missing ACL user, a refused login and maxclients', async () => {
-      const { master, other } = await filled(on(engine));
-      await master.call('ACL', 'SETUSER', 'shop', 'on', '>secret');
-      expect((await untilFound([other], 'ACL user shop: missing')).nodes).toHaveLength(2);
-      await master.call('CONFIG', 'SET', 'requirepass', 'secret');
-      const denied = await trib(['check', other.address]);
-      expect([denied.code, denied.stdout]).toEqual([4, expect.stringContaining('refuses the login')]);
-      await master.call('CONFIG', 'SET', 'requirepass', '');
-      await master.call('CONFIG', 'SET', 'maxclients', 1);
-      await expect(run(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
-        'has reached maxclients',
-      );
+  if (engine === 'bundled')
+    it('fix stops after a failed promotion, and the shard keeps its keys', async () => {
+      const { cluster, master, replica, other } = await filled({ replicas: 1 });
+      await killAll(cluster, [master]);
+      const options = { seeds: [other], withUnreachable: true };
+      const savePlan = async () => void replica.failNext('CLUSTER FAILOVER', 'ERR not now');
+      await expect(run(fix({ ...options, savePlan }))).rejects.toThrow('not now');
+      await run(fix(options));
+      expect(await served(cluster)).toEqual(keys);
     });
 });

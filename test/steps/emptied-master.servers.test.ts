@@ -1,34 +1,32 @@
-import { expect, it } from 'vitest';
-import type { TribEvent } from '../../src/context/events.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
+import * as testing from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
-import { describeOn } from '../helpers/servers/engines.ts';
-import { type ClusterMember, MixedCluster } from '../helpers/servers/mixed-cluster.ts';
+import { describeOn, on, type TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
+import { infoOf } from '../sync/scene.ts';
 
 // A master with a long history gives up its only slot and follows the master that took it, together with its replica.
 // If that master fails, one of them may have the highest replication offset without any data.
 const setting = 'cluster-replica-no-failover';
 const keyCount = 100;
 
-interface Scene {
-  readonly cluster: MixedCluster;
-  readonly taker: ClusterMember;
-  readonly giver: ClusterMember;
-  readonly replicas: readonly [ofTaker: ClusterMember, ofGiver: ClusterMember];
-}
+type Node = testing.TestNode;
 
-async function prepare(engine: 'redis-server' | 'redis-8' | 'bundled-process'): Promise<Scene> {
-  const cluster = await MixedCluster.start(Array(6).fill(engine), ['--cluster-node-timeout', '2000']);
-  const [taker, second, third, giver, ofTaker, ofGiver] = cluster.members as [
-    ClusterMember,
-    ClusterMember,
-    ClusterMember,
-    ClusterMember,
-    ClusterMember,
-    ClusterMember,
+async function prepare(engine: TestEngine) {
+  const config = { 'cluster-node-timeout': '2000', 'cluster-replica-validity-factor': '10' };
+  const cluster = await testing.startCluster({ ...on(engine), masters: 0, spares: 6, config });
+  onTestFinished(() => cluster.stop());
+  const [taker, second, third, giver, ofTaker, ofGiver] = cluster.spares as [
+    Node,
+    Node,
+    Node,
+    Node,
+    Node,
+    Node,
   ];
   const ranges = [
     [taker, 1, 5500],
@@ -36,79 +34,74 @@ async function prepare(engine: 'redis-server' | 'redis-8' | 'bundled-process'): 
     [third, 11_001, 16_383],
     [giver, 0, 0],
   ] as const;
-  for (const [index, [member, first, last]] of ranges.entries()) {
-    await member.text('CLUSTER', 'ADDSLOTSRANGE', first, last);
-    await member.text('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
+  for (const [index, [node, first, last]] of ranges.entries()) {
+    await node.call('CLUSTER', 'ADDSLOTSRANGE', first, last);
+    await node.call('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
   }
-  for (const member of cluster.members.slice(1)) await taker.meet(member);
-  await cluster.untilJoined();
-  await ofTaker.text('CLUSTER', 'REPLICATE', await taker.id());
-  await ofGiver.text('CLUSTER', 'REPLICATE', await giver.id());
+  for (const [index, node] of cluster.spares.entries())
+    for (const { host, port } of cluster.spares.slice(0, index))
+      await node.call('CLUSTER', 'MEET', host, port);
+  const untilAllSee = async (text: RegExp, count: number): Promise<void> => {
+    for (const node of cluster.spares)
+      await until(
+        async () => String(await node.call('CLUSTER', 'NODES')).match(text)?.length === count,
+        `${text}`,
+      );
+  };
+  await untilAllSee(/master/g, 6);
+  await ofTaker.call('CLUSTER', 'REPLICATE', taker.id);
+  await ofGiver.call('CLUSTER', 'REPLICATE', giver.id);
+  await untilAllSee(/slave/g, 2);
   for (const replica of [ofTaker, ofGiver])
-    await until(async () => (await replica.infoLine('master_link_status')) === 'up', 'the link of a replica');
-  await cluster.untilAgreed();
+    await until(async () => (await infoOf(replica, 'master_link_status')) === 'up', 'the link of a replica');
+  for (const node of cluster.spares)
+    await until(async () => String(await node.call('CLUSTER', 'INFO')).includes('state:ok'), 'the cluster');
   // {key_991803} is in slot 1, key_977613 in slot 0.
-  for (let key = 0; key < keyCount; key++) await taker.text('SET', `{key_991803}${key}`, 'value');
-  await giver.client.pipeline(Array.from({ length: 20_000 }, () => ['INCR', 'key_977613']));
-  for (const [replica, keys] of [
-    [ofTaker, keyCount],
-    [ofGiver, 1],
-  ] as const)
-    await until(async () => (await replica.text('DBSIZE')) === String(keys), 'the keys on a replica');
-  return { cluster, taker, giver, replicas: [ofTaker, ofGiver] };
-}
-
-async function* moveLastSlot({ taker, giver }: Scene): AsyncGenerator<TribEvent, void> {
-  const ids = [await taker.id(), await giver.id()];
-  yield* reshard({
-    seeds: [{ host: '127.0.0.1', port: taker.port }],
-    request: () => ({
-      slots: 1,
-      targetId: ids[0] ?? '',
-      sourceIds: [ids[1] ?? ''],
-      options: defaultMoveOptions,
-    }),
-  });
-}
-
-async function settingOf(member: ClusterMember): Promise<string> {
-  const reply = await member.call('CONFIG', 'GET', setting);
-  return Array.isArray(reply) ? String(reply[1]) : String(reply);
+  await taker.send(Array.from({ length: keyCount }, (_, key) => ['SET', `{key_991803}${key}`, 'value']));
+  await giver.send(Array.from({ length: 20_000 }, () => ['INCR', 'key_977613']));
+  for (const master of [taker, giver]) expect(await master.call('WAIT', 1, 10_000)).toBe(1);
+  return { taker, giver, ofTaker, ofGiver };
 }
 
 describeOn(['redis-server', 'redis-8', 'bundled'], (engine) => {
-  it('A master without slots cannot be elected before it has the data', async () => {
-    const scene = await prepare(engine === 'bundled' ? 'bundled-process' : engine);
-    const { cluster, taker, giver, replicas } = scene;
-    try {
-      // Simulates a large data set: the first synchronization takes two seconds.
-      await taker.text('CONFIG', 'SET', 'rdb-key-save-delay', 20_000);
-      const whileMoving: string[] = [];
-      for await (const event of moveLastSlot(scene))
-        if (event.type === 'slot-moved')
-          whileMoving.push(await settingOf(giver), await settingOf(replicas[1]));
-      expect(whileMoving).toEqual(['yes', 'yes']);
-      expect([await settingOf(giver), await settingOf(replicas[1])]).toEqual(['no', 'no']);
+  if (engine === 'bundled') simulated();
 
-      await taker.stop();
-      const candidates = [...replicas, giver];
-      const isMaster = async (member: ClusterMember): Promise<boolean> =>
-        /^role:master/m.test(await member.text('INFO', 'replication'));
-      let elected: ClusterMember | undefined;
-      await until(async () => {
-        for (const member of candidates) if (await isMaster(member)) elected = member;
-        return elected !== undefined;
-      }, 'the election of a replica');
-      expect(await elected?.text('DBSIZE')).toBe(String(keyCount + 1));
-    } finally {
-      await cluster.stop();
-    }
+  it('A master without slots cannot be elected before it has the data', async () => {
+    const { taker, giver, ofTaker, ofGiver } = await prepare(engine);
+    const settings = () =>
+      Promise.all(
+        [giver, ofGiver].map(async (node) => String(await node.call('CONFIG', 'GET', setting)).split(',')[1]),
+      );
+    // Simulates a large data set: the first synchronization takes two seconds.
+    await taker.call('CONFIG', 'SET', 'rdb-key-save-delay', 20_000);
+    const request = () => ({
+      slots: 1,
+      targetId: taker.id,
+      sourceIds: [giver.id],
+      options: defaultMoveOptions,
+    });
+    const whileMoving: unknown[] = [];
+    for await (const event of reshard({ seeds: [taker], request }))
+      if (event.type === 'slot-moved') whileMoving.push(...(await settings()));
+    expect(whileMoving).toEqual(['yes', 'yes']);
+    expect(await settings()).toEqual(['no', 'no']);
+
+    await taker.kill();
+    let elected: Node | undefined;
+    await until(async () => {
+      for (const node of [ofTaker, ofGiver, giver])
+        if ((await infoOf(node, 'role')) === 'master') elected = node;
+      return elected !== undefined;
+    }, 'the election of a replica');
+    expect(await elected?.call('DBSIZE')).toBe(keyCount + 1);
   });
 });
 
-describeOn(['redis-server'], () => {
+describe('With a simulated cluster', () => {
+  simulated();
+
   it('An interrupted operation restores cluster-replica-no-failover', async () => {
-    const live = await startCluster(6, { engine: 'redis-server', replicas: 1 });
+    const live = await startCluster(6, { engine: 'bundled', version: 'redis-7.0', replicas: 1 });
     try {
       await loadDataset(live.ports[0] ?? 0, makeDataset(3000, 20_261_220, Date.now()));
       const settings = (): Promise<string[]> => textsOf(live, 'CONFIG', 'GET', setting);

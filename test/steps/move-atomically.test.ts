@@ -11,6 +11,9 @@ import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';
 import { clusterOf } from '../helpers/fakes/views.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 /** For tests with real servers see atomic-migration.servers.test.ts. */
 describe('Atomic slot migration of Valkey (scripted peers)', () => {

@@ -12,6 +12,9 @@ import { rangesOf } from '../../src/protocol/slots/slot-set.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 let cluster: FakeCluster | undefined;
 let pool: ClientPool | undefined;
@@ -45,14 +48,10 @@ interface Running {
   readonly context: StepContext;
 }
 
-function running(
-  options: Partial<MoveOptions> = {},
-  signal = new AbortController().signal,
-  retryTimeoutMs = 3000,
-): Running {
+function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal): Running {
   const events: TribEvent[] = [];
   pool?.close();
-  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs }, systemClock);
+  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 3000 }, systemClock);
   const context: StepContext = stepContext(pool, {
     emit: (event) => events.push(event),
     signal,
@@ -61,9 +60,6 @@ function running(
   });
   return { events, context };
 }
-
-/** For a state that lasts: the step waits for it to end until it loses patience. */
-const impatient = (): StepContext => running({}, undefined, 500).context;
 
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, i) => first + i);
@@ -187,7 +183,7 @@ describe('moveSlots', () => {
     fake.onRequest = (_, words) => {
       if (words[0] === 'MIGRATE') (end === 'source' ? source : target).role = 'slave';
     };
-    const moving = moveSlots(stepOf(source, target, [4]), impatient());
+    const moving = moveSlots(stepOf(source, target, [4]), running().context);
     await expect(moving).rejects.toMatchObject({ code: 'unsafe' });
     expect(source.table.get(4)).toBe(source.id);
     expect(fake.log.some((line) => line.endsWith('NODE'))).toBe(false);
@@ -199,7 +195,7 @@ describe('moveSlots', () => {
     fake.onRequest = (_, words) => {
       if (words[1] === 'COUNTKEYSINSLOT' && source.migrating.has(4)) source.migrating.clear();
     };
-    const error: unknown = await moveSlots(stepOf(source, target, [4]), impatient()).catch(
+    const error: unknown = await moveSlots(stepOf(source, target, [4]), running().context).catch(
       (reason) => reason,
     );
     expect(error).toBeInstanceOf(TribError);
@@ -367,10 +363,7 @@ describe('moveSlots', () => {
       fake.keyCount = 1000;
       const asked: string[] = [];
       fake.onRequest = (_, words) => void (words[0] === 'MEMORY' && asked.push(words[2] ?? ''));
-      // A slow MIGRATE on a busy machine would trigger the search.
-      const clock = { ...systemClock, monotonicMs: () => 0 };
-      const { context } = running();
-      expect(await moveSlots(stepOf(source, target, range(0, 4)), { ...context, clock })).toBe('done');
+      expect(await moveSlots(stepOf(source, target, range(0, 4)), running().context)).toBe('done');
       // A search would ask for the keys of the sample again.
       expect(asked.length).toBeGreaterThan(0);
       expect(asked).toEqual([...new Set(asked)]);

@@ -3,6 +3,9 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
   it('the new master of replace-node serves again at once after a slot had no owner for a moment', async () => {

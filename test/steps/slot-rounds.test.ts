@@ -9,7 +9,10 @@ import { runToEnd } from '../engine/scene.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { callEach } from '../keys/data.ts';
+import { simulated } from '../sim/world/vitest.ts';
 import { clusterOn } from '../sync/scene.ts';
+
+simulated();
 
 const slots = 48;
 /** Every fourth slot is empty. */

@@ -6,6 +6,9 @@ import { bulk } from '../../src/protocol/resp/encode.ts';
 import { untilReplicasKnow } from '../../src/steps/move-slots/set-slot.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { stepContext } from '../helpers/fakes/step-context.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 const [sourceId, targetId, replicaId] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [
   string,

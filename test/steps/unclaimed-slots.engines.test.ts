@@ -12,6 +12,9 @@ import { linesAt } from '../helpers/faults/plans-under-failover.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 let live: LiveCluster | undefined;
 let pool = new ClientPool(defaultClientOptions, systemClock);

@@ -7,6 +7,9 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
+import { simulated } from '../sim/world/vitest.ts';
+
+simulated();
 
 // Keys of slot 0, the lowest slot of the first master: moving one slot moves them all.
 const tag =

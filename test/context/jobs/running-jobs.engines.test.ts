@@ -10,7 +10,10 @@ import { defaultMoveOptions } from '../../../src/index.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 import { fill, keysOfSlot, slots, startReshard } from './running-jobs.shared.ts';
+
+simulated();
 
 let live: LiveCluster | undefined;
 let pool: ClientPool | undefined;

@@ -1,10 +1,13 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
+import { startCluster, type TestNode } from '../../../src/testing/index.ts';
 import { lostOf, startWriters } from '../../helpers/clients/confirmed-writes.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import { type ClusterMember, MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
+import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
+import { currentWorld, type World } from '../../sim/world/world.ts';
 
 const NODE_TIMEOUT_MS = 1500;
 const FAILOVER_LIMIT_MS = 2 * NODE_TIMEOUT_MS + 2000;
@@ -33,40 +36,46 @@ async function untilWell(seat: string): Promise<void> {
   expect([waited.code, waited.stderr]).toEqual([0, '']);
 }
 
-/** The ports of masters with slots, as seen by this member. */
-async function mastersSeenBy(member: ClusterMember): Promise<number[]> {
-  const lines = parseNodes(await member.text('CLUSTER', 'NODES'));
-  return lines.filter(({ slots }) => slots.length > 0).map(({ port }) => port);
-}
-
 const portsOf = ({ members }: MixedCluster): number[] => members.map(({ port }) => port);
 /** Hash tags that cover the slot range. */
 const someTags = slotTags().filter((_, slot) => slot % 100 === 0);
 
-describe('Killed bundled nodes', () => {
-  it('lose no write that a replica confirmed, with each master killed twice', async () => {
-    const { mixed, seat } = await startSix();
-    const writers = startWriters(portsOf(mixed), someTags, 4);
+describe('Killed masters', () => {
+  simulated();
+
+  it('are replaced in time and lose no write that a replica confirmed, twice in each shard', async () => {
+    // Clients write without rest, so their cost grows with the speed of the network.
+    (currentWorld() as World).network.quality = { latencyMs: 2, late: 0, split: 0 };
+    await using six = await startCluster({
+      replicas: 1,
+      config: { 'cluster-node-timeout': `${NODE_TIMEOUT_MS}` },
+    });
+    const ports = six.nodes.map(({ port }) => port);
+    const writers = startWriters(ports, someTags, 4);
     for (let round = 0; round < 6; round++) {
       const before = writers.confirmed;
       await until(() => writers.confirmed > before + 200, 'confirmed writes');
-      // Shard by shard, the present master.
-      const victim = await ownerOf(mixed, [0, 8000, 16_383][round % 3] ?? 0);
-      const witness = mixed.members.find((member) => member !== victim) ?? victim;
+      const victim = six.masterOf(`{${someTags[(round % 3) * 80]}}`);
       const killedMs = performance.now();
-      await victim.stop();
-      await until(async () => !(await mastersSeenBy(witness)).includes(victim.port), 'the takeover');
-      await until(async () => (await witness.info('cluster_state')) === 'ok', 'the cluster ok');
+      await victim.kill();
+      const isOver = async (node: TestNode) =>
+        String(await node.call('CLUSTER', 'INFO')).includes('cluster_state:ok') &&
+        parseNodes(String(await node.call('CLUSTER', 'NODES'))).every(
+          ({ port, slots }) => port !== victim.port || slots.length === 0,
+        );
+      await until(() => isOver(six.masters[0] as TestNode), 'the takeover');
       expect(performance.now() - killedMs).toBeLessThan(FAILOVER_LIMIT_MS);
-      await victim.start();
-      await until(async () => (await victim.infoLine('role')) === 'slave', 'the former master as a replica');
-      await untilWell(seat);
+      await victim.restart();
+      await until(() => victim.role === 'replica', 'the former master as a replica');
+      await untilWell(victim.address);
     }
     const acknowledged = await writers.stop();
     expect(acknowledged.size).toBeGreaterThan(1200);
-    expect(await lostOf(portsOf(mixed), acknowledged)).toEqual([]);
-  }, 120_000);
+    expect(await lostOf(ports, acknowledged)).toEqual([]);
+  });
+});
 
+describe('Processes of bundled nodes', () => {
   it('return to a healthy cluster with all data after all six were killed and restarted', async () => {
     const { mixed, seat } = await startSix();
     const writers = startWriters(portsOf(mixed), someTags, 4);
@@ -82,11 +91,3 @@ describe('Killed bundled nodes', () => {
     expect([checked.code, checked.stderr]).toEqual([0, '']);
   }, 60_000);
 });
-
-async function ownerOf(mixed: MixedCluster, slot: number): Promise<ClusterMember> {
-  const lines = parseNodes(await mixed.member(0).text('CLUSTER', 'NODES'));
-  const owner = lines.find(({ slots }) => slots.some(({ first, last }) => first <= slot && slot <= last));
-  const member = mixed.members.find(({ port }) => port === owner?.port);
-  if (member === undefined) throw new Error(`no node owns slot ${slot}`);
-  return member;
-}
