@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
@@ -23,7 +24,8 @@ const startReshard = async (...flags: string[]): Promise<RunningProgram> => {
   const ends = ['--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)];
   const program = startTrib(['reshard', seed, ...ends, '--engine', 'migrate', '--yes', ...flags]);
   running = program;
-  await until(async () => ((await jobsOf(live))[0]?.slots.done ?? 0) > 0, 'slots to be moved');
+  const hasMoved = async () => ((await jobsOf(live))[0]?.slots.done ?? 0) > 0 || sleep(200, false);
+  await until(hasMoved, 'slots to be moved');
   return program;
 };
 

@@ -123,7 +123,7 @@ export const failovers: Scenario = {
     const title = titles[seed % titles.length] as Title;
     world.log(title);
     // Clients write without rest, so their cost grows with the speed of the network.
-    world.network.quality = { latencyMs: world.pick([1, 2]), late: 0, split: world.pick([0, 50]) };
+    world.network.quality = { latencyMs: world.pick([2, 4]), late: 0, split: world.pick([0, 50]) };
     await tell(title, 'bundled', world.random);
     return {};
   },

@@ -60,6 +60,23 @@ export async function crashMove(line: string, recovery: Recovery, trial: Trial):
   const live = await startCluster(3 * (1 + replicas), { engine, replicas });
   try {
     const [port = 0] = live.ports;
+    // The cost of a drain grows with its slots.
+    if (line.startsWith('drain'))
+      for (const [index, range] of ['300-2880', '2881-5460'].entries())
+        equal(
+          (
+            await trib([
+              'reshard',
+              `127.0.0.1:${port}`,
+              '--range',
+              range,
+              '--to',
+              live.idOf(index + 1),
+              '--yes',
+            ])
+          ).code,
+          0,
+        );
     const layout = await ownerPorts(port);
     const traffic = startTraffic(
       port,
