@@ -71,7 +71,6 @@ describe('Beside clients', () => {
     ]);
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, 8000]);
   });
-
 });
 
 describeOn(['redis-server', 'valkey-9'], (engine) => {

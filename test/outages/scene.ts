@@ -95,7 +95,9 @@ export class Scene {
     const { world, cluster } = this;
     for (;;) {
       const [name, fault] = world.pick(Object.entries(faults));
-      const node = world.pick(world.pick([true, false]) && cluster.masters.length > 0 ? cluster.masters : this.running);
+      const node = world.pick(
+        world.pick([true, false]) && cluster.masters.length > 0 ? cluster.masters : this.running,
+      );
       const title = `${name}: ${node.role} ${node.address}`;
       const detail = await fault(this, node).catch(() => undefined);
       if (detail === undefined) continue;
@@ -155,7 +157,11 @@ const faults: Record<string, Fault> = {
   async load(scene, node) {
     node.refuse('loading');
     // As Redis 7.0 does.
-    node.failNext('CLUSTER NODES', 'LOADING Redis is loading the dataset in memory', Number.POSITIVE_INFINITY);
+    node.failNext(
+      'CLUSTER NODES',
+      'LOADING Redis is loading the dataset in memory',
+      Number.POSITIVE_INFINITY,
+    );
     scene.loading.add(node);
     return '';
   },

@@ -2,6 +2,5 @@ import { it } from 'vitest';
 import { trySeed } from '../sim/world/seeds.ts';
 import { outages } from './search.ts';
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('the advice of trib check brings the keys back (seed %i)', (seed) =>
-  trySeed(outages, seed),
-);
+for (let seed = 1; seed <= 10; seed++)
+  it(`the advice of trib check brings the keys back (seed ${seed})`, () => trySeed(outages, seed));

@@ -51,8 +51,7 @@ class Operator {
       missing = await this.#unserved(missing);
     }
     const lost = missing.filter((key) => !this.#saved.has(key));
-    if (lost.length > 0)
-      throw new Error(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
+    if (lost.length > 0) throw new Error(`lost ${lost.length} of ${held.size} keys, such as ${lost[0]}`);
     return {
       [`runs of ${rounds} rounds`]: 1,
       searches: Number(searched),
@@ -83,7 +82,8 @@ class Operator {
       // If only empty nodes are left, trib asks for a new cluster.
       if (lone !== undefined && !(await this.#follow(lone.remedies ?? []))) return rounds;
       if (problems.length === 0) return rounds;
-      if (ownRounds === maxOwnRounds || rounds === maxRounds) throw new Error(`not healthy after ${rounds} rounds`);
+      if (ownRounds === maxOwnRounds || rounds === maxRounds)
+        throw new Error(`not healthy after ${rounds} rounds`);
       if (lone === undefined && !(await this.#follow(problems.flatMap(({ remedies = [] }) => remedies))))
         ownRounds++;
       await scene.world.sleep(3000);

@@ -106,7 +106,7 @@ export async function linesAt(port: number): Promise<NodeLine[]> {
 }
 
 /** A port where a node of the cluster answers. */
-export async function anyPort({ ports }: LiveCluster): Promise<number> {
+async function anyPort({ ports }: LiveCluster): Promise<number> {
   for (const port of ports) {
     const lines = await linesAt(port).catch(() => []);
     if (lines.length > 1) return port;
