@@ -11,6 +11,7 @@ import { parseInfo } from '../protocol/text/info.ts';
 import {
   announcedReplicaVersion,
   isAccessDenied,
+  lacksMasterLink,
   vectorSetCapability,
 } from '../protocol/text/server-replies.ts';
 import { type Command, NotNow, ReplyError } from './command.ts';
@@ -88,7 +89,8 @@ function snapshotError(address: Address, header: string): TribError {
   const message = `${formatAddress(address)} did not send a snapshot: ${cause.message}`;
   if (isAccessDenied(cause.message))
     return new TribError('auth', message, { hint: 'The user needs the commands SYNC and REPLCONF.' });
-  return isWaitedFor(cause) ? new NotNow(message, { cause }) : new TribError('failed', message);
+  const willPass = isWaitedFor(cause) || lacksMasterLink(cause.message);
+  return willPass ? new NotNow(message, { cause }) : new TribError('failed', message);
 }
 
 async function* untilSize(reader: SocketReader, sizeBytes: number): AsyncGenerator<Buffer, void> {

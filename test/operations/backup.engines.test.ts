@@ -150,24 +150,27 @@ describeOnRedis7('trib backup', (redis7) => {
     }
   });
 
-  it('fails and leaves nothing if a shard fails', async () => {
-    const replica = live.nodes[4];
-    const slow = await RawConnection.open(replica?.port ?? 0);
-    await slow.text('CONFIG', 'SET', 'rdb-key-save-delay', 3000);
-    const running = trib(['backup', first, join(dir, 'b')]);
+  it('asks the master if its replica dies, and leaves nothing if the master dies too', async () => {
+    const slowDown = async (index: number): Promise<void> => {
+      const connection = await RawConnection.open(live.nodes[index]?.port ?? 0);
+      await connection.text('CONFIG', 'SET', 'rdb-key-save-delay', 3000);
+      connection.close();
+    };
+    await slowDown(4);
+    const running = trib(['backup', first, join(dir, 'b'), '--json']);
     await until(() => parts(dir).length === 3, 'three partial files');
-    slow.close();
     await live.kill(4);
-    const { code, stderr } = await running;
-    expect(code).toBe(3);
-    expect(stderr).toContain(`The connection to 127.0.0.1:${replica?.port} was lost`);
-    expect(readdirSync(dir)).toEqual([]);
-    // From now on the master sends the data.
-    const saved = JSON.parse((await trib(['backup', first, join(dir, 'c'), '--json'])).stdout);
+    const saved = JSON.parse((await running).stdout);
     const own = saved.backup.files.filter(
       (file: { master: { id: string }; savedFrom: { id: string } }) => file.master.id === file.savedFrom.id,
     );
     expect([saved.ok, own.length]).toEqual([true, 1]);
+    const master = live.nodes.findIndex(({ port }) => own[0].master.address.endsWith(`:${port}`));
+    await slowDown(master);
+    const failing = trib(['backup', first, join(dir, 'c')]);
+    await until(() => parts(dir).length === 3, 'three partial files');
+    await live.kill(master);
+    expect([(await failing).code, readdirSync(dir)]).toEqual([3, ['b']]);
   });
 });
 

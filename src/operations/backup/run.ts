@@ -6,7 +6,7 @@
  * move, and checks this again at the end.
  */
 
-import { ConnectionBroke } from '../../client/command.ts';
+import { ConnectionLost, NotNow } from '../../client/command.ts';
 import { readSnapshot } from '../../client/snapshot.ts';
 import type { Finding } from '../../cluster/finding.ts';
 import { findProblems } from '../../cluster/health.ts';
@@ -145,12 +145,12 @@ function lostData(losses: readonly Finding[]): TribError {
 }
 
 async function saveShard(
-  { master, from }: ShardSource,
+  shard: ShardSource,
   folder: BackupFolder,
   { pool, clock, emit, signal }: Context,
 ): Promise<BackupFile> {
+  let { master, from } = shard;
   const file = fileNameOf(master);
-  emit({ type: 'file-started', file, node: from.address, master: master.address });
   const warn = (message: string): void => emit(warning(message));
   if (master.view === undefined)
     warn(
@@ -158,6 +158,7 @@ async function saveShard(
     );
   const startMs = clock.monotonicMs();
   const download = async (): Promise<SavedFile> => {
+    emit({ type: 'file-started', file, node: from.address, master: master.address });
     const snapshot = await readSnapshot(pool.at(from, 'snapshot'), { clock, silenceMs, signal });
     let reportedMs = 0;
     const onBytes = (bytes: number): void => {
@@ -170,10 +171,11 @@ async function saveShard(
     for (const { slot } of master.importing) slots.add(slot);
     return folder.save(file, snapshot.pieces, onBytes, slots).finally(() => snapshot.close());
   };
-  // Only once more: each snapshot costs the node a fork.
+  // Only once more, because each snapshot costs a fork. A replica may have lost its master, or died.
   const saved = await download().catch((error: unknown) => {
-    if (!(error instanceof ConnectionBroke) || signal.aborted) throw error;
+    if (!(error instanceof ConnectionLost || error instanceof NotNow) || signal.aborted) throw error;
     emit({ type: 'retrying', node: from.address, reason: error.message });
+    if (master.view !== undefined) from = master;
     return download();
   });
   emit({ type: 'file-saved', file, ...saved, tookMs: Math.round(clock.monotonicMs() - startMs) });

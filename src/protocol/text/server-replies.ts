@@ -24,6 +24,11 @@ export function stateIn(text: string): ServerState | undefined {
   return code === undefined ? undefined : code === 'LOADING' ? 'loading' : code === 'BUSY' ? 'busy' : 'stale';
 }
 
+/** A replica's answer to SYNC. */
+export function lacksMasterLink(text: string): boolean {
+  return text.startsWith('NOMASTERLINK');
+}
+
 /** MIGRATE could not reach its target, or the target refused keys for now. It may have moved others. */
 export function failsForNow(text: string): boolean {
   return /\b(IOERR|LOADING|CLUSTERDOWN|TRYAGAIN|BUSY|MASTERDOWN)\b|timeout connecting/i.test(text);
