@@ -14,6 +14,7 @@ import { isMaxClients } from '../protocol/text/server-replies.ts';
 import { Allowance } from './allowance.ts';
 import {
   type Command,
+  ConnectionBroke,
   ConnectionLost,
   type EncodedCommands,
   NotNow,
@@ -219,7 +220,9 @@ export class NodeClient {
     const refusalIn = (replies: Reply[]) => reasonToResend(commands, replies, repeatable);
     const send = () => this.#options.waiting?.repeat(this.address, sendOnce, refusalIn, waitMs) ?? sendOnce();
     if (!repeatable) return send();
-    return retry(send, {
+    // One reset says nothing about the node, so even a client without retries connects once more.
+    const ifReset = (error: unknown) => (error instanceof ConnectionBroke ? send() : Promise.reject(error));
+    return retry(({ count }) => (count === 1 ? send().catch(ifReset) : send()), {
       clock: this.#clock,
       timeoutMs: () => this.#retryTimeoutMs,
       pauseMs: retryPauseMs,
