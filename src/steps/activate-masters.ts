@@ -29,7 +29,8 @@ export async function activateMasters(
     masters,
     async ({ node }) => !isServing(await askNode(context.pool, node)),
   );
-  const holders = masters.map(({ through }) => through);
+  // An earlier run may have promoted some of them.
+  const holders = masters.map((master) => (waiting.includes(master) ? master.through : master.node));
   await Promise.all(waiting.map((master) => untilReady(master, holders, context)));
   // One after another: masters promoted at the same time would choose the same epoch.
   for (const master of waiting) await takeSlots(master, context);
