@@ -94,8 +94,7 @@ const searches = {
   },
   refusals: {
     does: 'makes each command of each operation fail on each node: denied once, for good, with a lost reply, LOADING and BUSY',
-    env: { TRIB_REFUSALS: 'all' },
-    vitest: ['test/refusals/'],
+    args: '[RUNS [SEED]]',
   },
   ring: {
     does: 'lets redis-cli move slots round three masters while trib moves them back, and looks for every key',

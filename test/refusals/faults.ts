@@ -1,41 +1,30 @@
 /** Makes one command that a client sends to a bundled node in this process fail, and records which commands arrive. */
 import type { Client } from '../../src/node/clients/client.ts';
 import { HELD } from '../../src/node/commands/dispatch/dispatcher.ts';
-import { flagBits } from '../../src/node/commands/table/table.ts';
 import { Interceptor } from '../../src/testing/in-process/interceptor.ts';
 import type { TestNode } from '../../src/testing/index.ts';
+import { states } from '../sim/world/dispatch.ts';
 
 /**
  * "denied": NOPERM once. "revoked": NOPERM from then on. "lost": executed, but the connection closes before the reply.
  * "loading" and "busy": that reply once, to a command that a server in this state refuses.
  */
-export const faults = ['denied', 'revoked', 'lost', 'loading', 'busy'] as const;
-export type Fault = (typeof faults)[number];
-
-const putOff = {
-  loading: { reply: 'LOADING Redis is loading the dataset in memory', unless: 'loading' },
-  busy: {
-    reply: 'BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.',
-    unless: 'allow_busy',
-  },
-} as const;
+const faults = ['denied', 'revoked', 'lost', 'loading', 'busy'] as const;
+type Fault = (typeof faults)[number];
 
 /** The operation must not notice it. */
-export const isPassing = (fault: Fault | undefined): fault is keyof typeof putOff =>
+export const isPassing = (fault: Fault | undefined): fault is keyof typeof states =>
   fault === 'loading' || fault === 'busy';
 
-/** The flags of the commands that nodes have got, by the name in a `Point`. */
+/** The flags of the commands that nodes have got, by the name in a `Failure`. */
 const flagsOf = new Map<string, number>();
 
-export function canStrike({ command, fault }: Point & { readonly fault: Fault }): boolean {
-  return !isPassing(fault) || ((flagsOf.get(command) ?? 0) & flagBits[putOff[fault].unless]) === 0;
-}
-
-/** The `turn`-th time, from 1, that the node with this index gets the command. */
-export interface Point {
+/** Strikes the `turn`-th time, from 1, that the node with this index gets the command. */
+export interface Failure {
   readonly node: number;
   readonly command: string;
   readonly turn: number;
+  readonly fault: Fault;
 }
 
 const watches = new Map<number, Watch>();
@@ -45,9 +34,9 @@ export class Watch {
   readonly counts = new Map<string, number>();
   hasStruck = false;
   readonly #nodes: readonly TestNode[];
-  readonly #at: (Point & { readonly fault: Fault }) | undefined;
+  readonly #at: Failure | undefined;
 
-  constructor(nodes: readonly TestNode[], at?: Point & { readonly fault: Fault }) {
+  constructor(nodes: readonly TestNode[], at?: Failure) {
     this.#nodes = nodes;
     this.#at = at;
     for (const { port } of nodes) watches.set(port, this);
@@ -57,15 +46,19 @@ export class Watch {
     for (const { port } of this.#nodes) watches.delete(port);
   }
 
-  /** The first `most` times of each command on each node, and its last. */
-  points(most: number): (Point & { readonly isLast: boolean })[] {
+  /** Each fault that can strike each command on each node, at its first turn and at its last. */
+  get failures(): Failure[] {
     return [...this.counts].flatMap(([name, count]) => {
       const [, node, command = ''] = /^(\d+) (.*)/.exec(name) ?? [];
-      const turns = new Set([
-        ...Array.from({ length: Math.min(most, count) }, (_, index) => index + 1),
-        count,
-      ]);
-      return [...turns].map((turn) => ({ node: Number(node), command, turn, isLast: turn === count }));
+      const canStrike = (fault: Fault, turn: number): boolean =>
+        isPassing(fault)
+          ? ((flagsOf.get(command) ?? 0) & states[fault].unless) === 0
+          : fault !== 'revoked' || turn < count;
+      return [...new Set([1, count])].flatMap((turn) =>
+        faults.flatMap((fault) =>
+          canStrike(fault, turn) ? { node: Number(node), command, turn, fault } : [],
+        ),
+      );
     });
   }
 
@@ -106,7 +99,7 @@ export function enableFaults(): () => void {
       const name = command?.fullName ?? '';
       const fault = held.delete(session) ? undefined : watch?.saw(port, nameOf(name, argv));
       flagsOf.set(nameOf(name, argv), command?.bits ?? 0);
-      if (isPassing(fault)) return dispatcher.fail(session, command, putOff[fault].reply);
+      if (isPassing(fault)) return dispatcher.fail(session, command, states[fault].reply);
       if (fault === 'denied' || fault === 'revoked')
         return dispatcher.fail(
           session,
@@ -122,5 +115,6 @@ export function enableFaults(): () => void {
   };
   return () => {
     Interceptor.prototype.attach = attach;
+    watches.clear();
   };
 }

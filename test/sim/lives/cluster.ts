@@ -88,9 +88,10 @@ export class Cluster {
     return claimed === SLOT_COUNT ? undefined : `the masters claim ${claimed} slots`;
   }
 
-  /** True once all nodes run, none is paused or thought to have failed, and all replicas are in sync. */
+  /** True once all nodes serve, none is paused or thought to have failed, and all replicas are in sync. */
   get isQuiet(): boolean {
     const isWell = (node: Node): boolean =>
+      node.core.state.ok &&
       node.core.state.nodes.every(({ failed, timedOut }) => !failed && !timedOut) &&
       !node.parts.dispatch.writesPaused &&
       (node.role === 'master' || node.report?.linkUp === true);

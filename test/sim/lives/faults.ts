@@ -4,7 +4,7 @@ import type { Child, World } from '../world/world.ts';
 import type { Application } from './application.ts';
 import type { Cluster, Node } from './cluster.ts';
 
-export interface Moment {
+interface Moment {
   readonly world: World;
   readonly cluster: Cluster;
   readonly application: Application;
