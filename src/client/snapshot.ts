@@ -89,7 +89,7 @@ function snapshotError(address: Address, header: string): TribError {
   const message = `${formatAddress(address)} did not send a snapshot: ${cause.message}`;
   if (isAccessDenied(cause.message))
     return new TribError('auth', message, { hint: 'The user needs the commands SYNC and REPLCONF.' });
-  const willPass = isWaitedFor(cause) || lacksMasterLink(cause.message);
+  const willPass = lacksMasterLink(cause.message) || isWaitedFor(cause);
   return willPass ? new NotNow(message, { cause }) : new TribError('failed', message);
 }
 
