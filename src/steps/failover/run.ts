@@ -3,7 +3,7 @@
  * its result. Source: Redis cluster.c clusterHandleManualFailover.
  */
 
-import { ifFailed, ReplyError, refusal } from '../../client/command.ts';
+import { ifFailed, isTemporary, ReplyError, refusal } from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
@@ -15,7 +15,7 @@ import type { Failover, FailoverWay, TakeOver } from '../../plan/steps/failover.
 import { formatAddress } from '../../protocol/text/addresses.ts';
 import { hasBug } from '../../protocol/text/releases.ts';
 import { isMasterAlready, isMasterAway, versionFrom } from '../../protocol/text/server-replies.ts';
-import { askNode, tryAskNodes } from '../../survey/ask-node.ts';
+import { askNode } from '../../survey/ask-node.ts';
 import { askNodeTimeoutMs } from '../../survey/ask-settings.ts';
 import { replicate } from '../replicate.ts';
 import { waitReplicaSync } from '../wait-replica-sync.ts';
@@ -147,7 +147,7 @@ async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContex
   throw refusal(node.address, command, reply);
 }
 
-const afterElection = ` If it was promoted within the last four node timeouts (60 s by default), wait that long, then use ${advice`trib resume`}.`;
+const afterElection = ` If its shard had a failover within the last four node timeouts, wait that long, then use ${advice`trib resume`}.`;
 const strongerWays: Readonly<Record<FailoverWay, string>> = {
   manual: `${afterElection} To promote the replica without its master, use trib failover with --force; to skip the vote of the other masters too, with --takeover.`,
   force: `${afterElection} To skip the vote of the other masters, use --takeover instead of --force.`,
@@ -161,8 +161,8 @@ async function untilPromoted(
   context: StepContext,
 ): Promise<void> {
   const name = formatAddress(replica.address);
-  let isMistaken = false;
-  let isRepeated = false;
+  let [isMistaken, wasUnlinked, willPass] = [false, false, false];
+  let repeatedAtMs: number | undefined;
   const giveUp = (reason: string | undefined) =>
     new TribError('timeout', `${name} was not promoted: ${reason}.`, {
       hint: `The slots keep their owner. See ${advice`trib check`}.${strongerWays[way]}`,
@@ -171,23 +171,30 @@ async function untilPromoted(
   const retryMs = 4 * (await askNodeTimeoutMs(context.pool.at(replica))) + 1000;
   const standsAgain = retryMs - 1000 <= context.joinTimeoutMs;
   const secondMs = standsAgain ? Math.max(attemptMs, retryMs) : attemptMs;
-  const timeoutMs = (reason: string | undefined): number =>
-    standsAgain && reason === noVotes ? secondMs + attemptMs : Math.min(context.joinTimeoutMs, 2 * attemptMs);
-  const whyNot = async ({ elapsedMs }: Attempt): Promise<string | undefined> => {
-    const views = await tryAskNodes(context.pool, [replica]);
-    if (typeof views === 'string') return views;
-    const view = views[0] as NodeView;
+  const timeoutMs = (): number =>
+    willPass ? (repeatedAtMs ?? secondMs) + attemptMs : Math.min(context.joinTimeoutMs, 2 * attemptMs);
+  const whyNot = async (attempt: Attempt): Promise<string | undefined> => {
+    willPass = false;
+    const view = await askNode(context.pool, replica).catch((error: unknown) =>
+      isTemporary(error) ? error.message.replace(/\.$/, '') : Promise.reject(error),
+    );
+    if (typeof view === 'string') return view;
     if (hasWon(view, master)) return undefined;
     const wasMistaken = isMistaken;
     isMistaken = isServing(view);
-    const isOver = elapsedMs > secondMs && !isRepeated;
-    isRepeated ||= isOver;
+    const isUnlinked = way === 'manual' && view.masterLinkUp === false;
+    wasUnlinked ||= isUnlinked;
+    // Each attempt makes the clients of the master wait, so there are only two.
+    const isOver = attempt.elapsedMs > (wasUnlinked ? attemptMs : secondMs) && !isUnlinked;
+    const isDue = isOver && repeatedAtMs === undefined;
+    if (isDue) repeatedAtMs = attempt.elapsedMs;
     // After the correction by other nodes, start the failover again.
-    const isSetRight = wasMistaken && !isMistaken;
-    if (isSetRight || isOver) await sendFailover(replica, way, context);
+    if (isDue || (wasMistaken && !isMistaken)) await sendFailover(replica, way, context);
     const reason = isMistaken
       ? 'it counts the votes of an earlier election, and the other nodes do not accept it'
       : whyNotYet(view, master);
+    const hasMaster = view.lines.some((line) => line.id === master.id && line.linkState === 'connected');
+    willPass = standsAgain && (reason === noVotes || (isUnlinked && hasMaster));
     stillWaiting(context, `${name} is not a master yet: ${reason}`);
     return reason;
   };
