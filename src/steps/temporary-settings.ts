@@ -129,7 +129,7 @@ export async function restoreDirective(
   } catch (error) {
     if (!(error instanceof TribError)) throw error;
     const { host, port } = node.address;
-    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message} When it answers again, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
+    const message = `${name} of ${formatAddress(node.address)} was not restored to ${value}: ${error.message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} config set ${name} ${value}`}`;
     context.emit(warning(message));
     return false;
   }

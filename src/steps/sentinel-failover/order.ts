@@ -188,7 +188,7 @@ export class FailoverOrder {
     if (error === undefined) return;
     const { leader } = this.#sentinels;
     const { host, port } = leader.address;
-    const message = `failover-timeout of ${nameOf(leader)} was not restored: ${error.message} When it answers again, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
+    const message = `failover-timeout of ${nameOf(leader)} was not restored: ${error.message.replace(/\.?$/, '.')} To restore it, run: ${advice`redis-cli -h ${host} -p ${port} sentinel set ${this.#watched.name} failover-timeout ${this.#timeoutBefore}`}`;
     this.#context.emit(warning(message));
   }
 
