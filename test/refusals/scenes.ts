@@ -18,7 +18,7 @@ export interface Scene {
   /** The arguments of trib, or a call of the library. */
   readonly command: readonly string[] | { run(): Outcome };
   /** Throws unless the operation has done all its work. */
-  expectDone(): Promise<unknown>;
+  expectDone(output: string): Promise<unknown>;
   /** The keys that no client finds, after a repair if the operation has failed. */
   lostKeys(hasFailed: boolean): Promise<string[]>;
 }
@@ -86,7 +86,7 @@ async function startShards(world: World, hasFunction: boolean) {
 }
 
 type Shards = Awaited<ReturnType<typeof startShards>>;
-type Sketch = [Scene['command'], Scene['expectDone'], Partial<Scene>?];
+type Sketch = [Scene['command'], () => Promise<unknown>, Partial<Scene>?];
 
 function onShards(sketch: (shards: Shards) => Sketch | Promise<Sketch>, hasFunction = false) {
   return async (world: World): Promise<Scene> => {
@@ -96,10 +96,14 @@ function onShards(sketch: (shards: Shards) => Sketch | Promise<Sketch>, hasFunct
     return {
       nodes,
       command,
-      async expectDone() {
+      async expectDone(output) {
         await expectDone();
         await expectSetting(nodes, 'cluster-replica-no-failover', 'no');
-        await expectSetting(nodes, 'cluster-allow-replica-migration', 'yes');
+        // Unlike the setting above, this one costs no failover, so a warning with the remedy is enough.
+        const restored = nodes.filter(
+          ({ address }) => !output.includes(`${address} was not restored to yes`),
+        );
+        await expectSetting(restored, 'cluster-allow-replica-migration', 'yes');
         for (const node of nodes) doesNotMatch(await slotsOf(node), /\[/);
       },
       async lostKeys(hasFailed) {
@@ -111,7 +115,7 @@ function onShards(sketch: (shards: Shards) => Sketch | Promise<Sketch>, hasFunct
   };
 }
 
-const reshard = ({ seed, small, large }: Shards, ...flags: string[]): [string[], Scene['expectDone']] => [
+const reshard = ({ seed, small, large }: Shards, ...flags: string[]): [string[], () => Promise<void>] => [
   ['reshard', seed, '--range', '1-3', '--to', seed, ...flags],
   async () => deepEqual([await slotsOf(small), await slotsOf(large)], ['0', '1-16383']),
 ];

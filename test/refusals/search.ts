@@ -21,7 +21,7 @@ async function run(world: World, name: string, failure?: Failure): Promise<{ wat
     // A lost reply also closes the connection of the test.
     for (const node of nodes) await node.call('PING').catch(() => {});
     if (failure === undefined || isPassing(failure.fault)) equal(code, 0, `${name} exited with ${code}.`);
-    if (code === 0) await expectDone();
+    if (code === 0) await expectDone(text);
     const lost = await lostKeys(code !== 0);
     if (code === 0 || !/\b(?:are|is|may be) (?:lost|missing)\b/.test(text)) deepEqual(lost, []);
     return { watch, code };

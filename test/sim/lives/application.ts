@@ -84,6 +84,13 @@ export class Application {
       if (write.node === master && (write.offset > offset || write.timeMs >= sinceMs)) write.isSafe = false;
   }
 
+  /** trib cannot notice that a key in flight was lost if it was written anew after the failure. */
+  excuseRewritten(key: string, sinceMs: number): void {
+    const writes = this.#writes.get(key) ?? [];
+    if (writes.some(({ timeMs }) => timeMs >= sinceMs))
+      for (const write of writes) write.isSafe &&= write.timeMs >= sinceMs;
+  }
+
   /** For slots of which trib has reported a loss. */
   excuseSlots(slots: readonly number[]): void {
     for (const key of slots.flatMap(keysOf))

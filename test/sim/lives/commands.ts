@@ -43,7 +43,9 @@ function whyNotMember(cluster: Cluster, node: Node): string | undefined {
   return unless(isKnown, `not all nodes know ${node.address}`);
 }
 
-function whyNotGone(cluster: Cluster, id: string): string | undefined {
+/** A node that could not be told may bring it back, and trib warns of that. */
+function whyNotGone(cluster: Cluster, id: string, output: string): string | undefined {
+  if (output.includes('When it returns, it may add')) return undefined;
   return cluster.knowersOf(id).map(({ address }) => `${address} still knows the node`)[0];
 }
 
@@ -153,7 +155,7 @@ const delNode: Choice = ({ world, cluster }) => {
   return {
     args: ['del-node', seed, node.address, ...(slotCount(node) > 0 ? ['--drain'] : []), '--yes'],
     slots: usedSlotsOf(cluster, node),
-    whyNotDone: () => whyNotGone(cluster, id),
+    whyNotDone: (_, output) => whyNotGone(cluster, id, output),
   };
 };
 
@@ -164,7 +166,7 @@ const replaceNode: Choice = ({ world, cluster }) => {
   return (
     fresh && {
       args: ['replace-node', seed, old.address, fresh.address, '--yes'],
-      whyNotDone: () => whyNotMember(cluster, fresh) ?? whyNotGone(cluster, id),
+      whyNotDone: (_, output) => whyNotMember(cluster, fresh) ?? whyNotGone(cluster, id, output),
     }
   );
 };

@@ -14,6 +14,8 @@ import { nodeFaults, passingFaults, tribFaults } from './faults.ts';
 
 const commandCount = 10;
 const unease = /.*(?:cannot tell|--allow-).*/;
+/** After the failure of a target, trib looks for the keys that no replica had confirmed. */
+const keyInFlight = /(?<=\nEXISTS\r\n\$\d+\r\n)\S+/g;
 const reportedLoss = /\b(?:are|is|were|was|may be) (?:lost|missing)\b|different values|two values/;
 
 /** A fault strikes at one of the first packets of trib that match one of these. */
@@ -126,8 +128,8 @@ class Life {
     await this.#succeed('check', this.#seed);
   }
 
-  #verify(command: Command, { stdout }: Exit, hadFailover: boolean): void {
-    const problem = command.whyNotDone(hadFailover, stdout) ?? this.#cluster.whyNotWhole;
+  #verify(command: Command, { stdout, stderr }: Exit, hadFailover: boolean): void {
+    const problem = command.whyNotDone(hadFailover, stdout + stderr) ?? this.#cluster.whyNotWhole;
     if (problem !== undefined) throw new Error(`trib ${command.args[0]} exited with 0, but ${problem}.`);
   }
 
@@ -139,6 +141,7 @@ class Life {
     const { pattern, among } = world.pick(moments);
     let packetsLeft = Object.keys(faults).length === 0 ? -1 : random.below(among);
     let fault: Promise<void> | undefined;
+    const [startMs, keysInFlight] = [world.scheduler.timeMs, [] as string[]];
     const strike = (port: number): void => {
       const [name, cause] = world.pick(Object.entries(faults));
       const addressee = cluster.all.find((node) => node.port === port) as Node;
@@ -150,6 +153,7 @@ class Life {
     const unwatch = network.watch((to, packet) => {
       if (to.peer?.owner !== trib.owner) return;
       if (random.below(8) === 0) application.writeOnce();
+      if (faults === nodeFaults) keysInFlight.push(...(packet.latin1Slice().match(keyInFlight) ?? []));
       if (packetsLeft < 0 || !pattern.test(packet.latin1Slice()) || packetsLeft-- > 0) return;
       // Before the node reads the packet, or while its reply is on the way.
       if (random.below(2) === 0) strike(to.localPort);
@@ -159,6 +163,7 @@ class Life {
     unwatch();
     await world.sleep(network.quality.latencyMs);
     await fault;
+    for (const key of keysInFlight) application.excuseRewritten(key, startMs);
     return exit;
   }
 
