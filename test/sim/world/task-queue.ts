@@ -40,13 +40,18 @@ export class TaskQueue<Owner> {
   /** Removes the first task that is not cancelled and is due by `untilMs`. */
   take(untilMs = Number.POSITIVE_INFINITY): Task<Owner> | undefined {
     for (let first = this.#heap[0]; first !== undefined && first.atMs <= untilMs; first = this.#heap[0]) {
-      this.#removeFirst();
+      this.removeFirst();
       if (first.run !== undefined) return first;
     }
     return undefined;
   }
 
-  #removeFirst(): void {
+  /** The first task, even if it is cancelled. */
+  peek(): Task<Owner> | undefined {
+    return this.#heap[0];
+  }
+
+  removeFirst(): void {
     const heap = this.#heap;
     const last = heap.pop() as Task<Owner>;
     if (heap.length === 0) return;
