@@ -12,6 +12,7 @@ import {
   setOwner,
 } from '../../../src/node/cluster/bus/operator.ts';
 import { acceptClaim } from '../../../src/node/cluster/bus/slot-claims.ts';
+import { calmNetwork } from '../machines.ts';
 import {
   allAgree,
   allNodesConnected,
@@ -25,7 +26,7 @@ import {
   viewOf,
 } from './expectations.ts';
 import type { SimNode } from './sim-node.ts';
-import { calmNetwork, roughNetwork, Simulation } from './simulation.ts';
+import { roughNetwork, Simulation } from './simulation.ts';
 
 const given = process.env['TRIB_SEED'];
 /** Every test runs with each seed; TRIB_SEED selects another one. */

@@ -3,13 +3,15 @@
  * and restart; the network is partitioned (also in one direction), and loses, delays and duplicates messages;
  * operators fail over. The witness checks every message. At the end, without failures, all nodes must converge.
  */
+
 import { nodesText } from '../../../src/node/cluster/bus/describe.ts';
 import { type FailoverKind, failover } from '../../../src/node/cluster/bus/manual-failover.ts';
 import { setStable } from '../../../src/node/cluster/bus/operator.ts';
 import { SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
+import { calmNetwork } from '../machines.ts';
 import { allNodesConnected, moveSlot } from './expectations.ts';
 import type { Settings, SimNode } from './sim-node.ts';
-import { calmNetwork, roughNetwork, Simulation } from './simulation.ts';
+import { roughNetwork, Simulation } from './simulation.ts';
 
 const awfulNetwork = { loss: 0.35, repetition: 0.3, minDelayMs: 1, maxDelayMs: 400 };
 const HEALING_LIMIT_MS = 180_000;

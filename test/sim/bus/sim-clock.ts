@@ -1,18 +1,11 @@
 /** Virtual clock: jumps from one scheduled call to the next. Calls at the same time run in the order of scheduling. */
 import type { Clock, Timer } from '../../../src/core/clock.ts';
-
-interface Call {
-  readonly atMs: number;
-  readonly order: number;
-  run: (() => void) | undefined;
-}
+import { TaskQueue } from '../world/task-queue.ts';
 
 export class SimClock implements Clock {
   #nowMs = 1_700_000_000_000;
   readonly #startMs = this.#nowMs;
-  /** Latest first, so that `pop` returns the next call. */
-  readonly #calls: Call[] = [];
-  #order = 0;
+  readonly #calls = new TaskQueue<undefined>();
 
   nowMs(): number {
     return this.#nowMs;
@@ -23,20 +16,7 @@ export class SimClock implements Clock {
   }
 
   after(delayMs: number, fn: () => void): Timer {
-    const call: Call = { atMs: this.#nowMs + delayMs, order: this.#order++, run: fn };
-    let [low, high] = [0, this.#calls.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const other = this.#calls[middle] as Call;
-      if (other.atMs > call.atMs || (other.atMs === call.atMs && other.order > call.order)) low = middle + 1;
-      else high = middle;
-    }
-    this.#calls.splice(low, 0, call);
-    return {
-      cancel() {
-        call.run = undefined;
-      },
-    };
+    return this.#calls.add(this.#nowMs + delayMs, undefined, fn);
   }
 
   every(periodMs: number, fn: () => void): Timer {
@@ -55,14 +35,12 @@ export class SimClock implements Clock {
   run(durationMs: number, until: () => boolean = () => false): boolean {
     const endMs = this.#nowMs + durationMs;
     let askedMs = this.#nowMs;
-    for (;;) {
-      const call = this.#calls.at(-1);
-      if (call === undefined || call.atMs > endMs) break;
+    for (let call = this.#calls.peek(); call !== undefined && call.atMs <= endMs; call = this.#calls.peek()) {
       if (call.atMs >= askedMs + 25) {
         if (until()) return true;
         askedMs = call.atMs;
       }
-      this.#calls.pop();
+      this.#calls.removeFirst();
       this.#nowMs = call.atMs;
       call.run?.();
     }

@@ -12,6 +12,7 @@ import { BusMachine } from '../../../src/node/cluster/bus/machine.ts';
 import { formatNodesConf, parseNodesConf } from '../../../src/node/cluster/bus/nodes-conf.ts';
 import type { MasterAddress } from '../../../src/node/replication/failover.ts';
 import { nodeFlag } from '../../../src/protocol/bus/wire.ts';
+import { MachineHost } from '../machines.ts';
 import type { Simulation } from './simulation.ts';
 
 export type Settings = { -readonly [Name in keyof BusSettings]: BusSettings[Name] };
@@ -24,11 +25,10 @@ interface Disk {
   readonly lastVoteEpoch: number;
 }
 
-export class SimNode {
+export class SimNode extends MachineHost {
   readonly ip: string;
   readonly settings: Settings;
   machine: BusMachine;
-  isRunning = true;
   disk: Disk = { text: '', configEpoch: 0, currentEpoch: 0, lastVoteEpoch: 0 };
   /** Corrupts the saved text, to test the simulation itself. */
   spoil: (text: string) => string = (text) => text;
@@ -48,11 +48,10 @@ export class SimNode {
   #syncedMs = 0;
   #pausedUntilMs = 0;
   #woken = false;
-  /** Events received while the process is stopped; undefined while it runs. */
-  #stopped: (() => void)[] | undefined;
   #stopTicks: () => void = () => {};
 
   constructor(simulation: Simulation, ip: string, settings: Partial<Settings>) {
+    super();
     this.#simulation = simulation;
     this.ip = ip;
     this.settings = {
@@ -95,9 +94,6 @@ export class SimNode {
   get id(): string {
     return this.state.myself.id;
   }
-  get isStopped(): boolean {
-    return this.#stopped !== undefined;
-  }
 
   meet(other: SimNode): void {
     this.command(() => startHandshake(this.core, other.ip, other.settings.port, other.settings.busPort));
@@ -121,10 +117,9 @@ export class SimNode {
   }
 
   /** Simulates kill -9: loses unsaved state of the bus, but keeps the data set. */
-  crash(): void {
+  override crash(): void {
     if (!this.isRunning) return;
-    this.isRunning = false;
-    this.#stopped = undefined;
+    super.crash();
     this.#stopTicks();
     this.#simulation.dropLinksOf(this);
   }
@@ -137,23 +132,6 @@ export class SimNode {
     this.machine = this.#start(state, state.myself.slots.size > 0);
     this.#save(state);
     this.isRunning = true;
-  }
-
-  /** Simulates SIGSTOP; `resume` simulates SIGCONT. */
-  stop(): void {
-    if (this.isRunning) this.#stopped ??= [];
-  }
-
-  resume(): void {
-    const waiting = this.#stopped ?? [];
-    this.#stopped = undefined;
-    for (const run of waiting) this.whenAwake(run);
-  }
-
-  /** Runs external events; delays them while the process is stopped, and drops them after a crash. */
-  whenAwake(run: () => void): void {
-    if (this.#stopped !== undefined) this.#stopped.push(run);
-    else if (this.isRunning) run();
   }
 
   #start(state: ClusterState, rejoins: boolean): BusMachine {

@@ -3,23 +3,14 @@
  * and can be partitioned. All randomness comes from one seed, so runs are reproducible. Messages pass through the
  * real codec.
  */
-import { type Random, seededRandom } from '../../../src/core/random.ts';
+
 import type { BusLink, LinkHandle } from '../../../src/node/cluster/bus/link.ts';
 import { decodeLight, decodeMessage, isLight } from '../../../src/protocol/bus/decode.ts';
 import type { BusMessage, PublishBody } from '../../../src/protocol/bus/message.ts';
-import { SimClock } from './sim-clock.ts';
+import { MachineSimulation, type NetworkConditions } from '../machines.ts';
 import { type Settings, SimNode } from './sim-node.ts';
 import { Witness } from './witness.ts';
 
-export interface NetworkConditions {
-  /** Probabilities from 0 to 1. */
-  readonly loss: number;
-  readonly repetition: number;
-  readonly minDelayMs: number;
-  readonly maxDelayMs: number;
-}
-
-export const calmNetwork: NetworkConditions = { loss: 0, repetition: 0, minDelayMs: 1, maxDelayMs: 3 };
 export const roughNetwork: NetworkConditions = { loss: 0.15, repetition: 0.1, minDelayMs: 1, maxDelayMs: 60 };
 
 /** A PUBLISH may have a light header, which is not decoded. */
@@ -36,20 +27,13 @@ interface End {
   open: boolean;
 }
 
-export class Simulation {
-  readonly clock = new SimClock();
-  readonly random: Random;
+export class Simulation extends MachineSimulation<SimNode> {
   readonly nodes: SimNode[] = [];
   readonly #ends = new Set<End>();
   readonly witness = new Witness();
-  network: NetworkConditions = calmNetwork;
-  /** True if messages from one node cannot reach the other. */
-  isCut: (from: SimNode, to: SimNode) => boolean = () => false;
-  /** Probability that a node crashes during a save, before or after the file is replaced. */
-  crashesAtSave = 0;
 
   constructor(seed: number, nodeCount: number, settings: Partial<Settings> = {}) {
-    this.random = seededRandom(seed);
+    super(seed);
     for (let index = 0; index < nodeCount; index++)
       this.nodes.push(new SimNode(this, `10.0.0.${index + 1}`, settings));
   }
@@ -74,23 +58,10 @@ export class Simulation {
     this.isCut = (a, b) => group.has(a) !== group.has(b);
   }
 
-  heal(): void {
-    this.isCut = () => false;
-  }
-
-  run(durationMs: number): void {
-    this.clock.run(durationMs);
-  }
-
   /** Runs until `condition` holds. Throws an error with `what` after `limitMs`. */
   runUntil(condition: () => boolean, what: string, limitMs = 120_000): void {
     if (!this.clock.run(limitMs, condition))
       throw new Error(`timeout after ${limitMs} simulated ms: ${what}`);
-  }
-
-  delayMs(): number {
-    const { minDelayMs, maxDelayMs } = this.network;
-    return minDelayMs + this.random.below(maxDelayMs - minDelayMs + 1);
   }
 
   chance(share: number): boolean {

@@ -4,8 +4,10 @@
  * be written; administrators fail over and change roles. The witness checks every message. At the end, without
  * failures, all must agree on one master of each group.
  */
+
 import type { Master } from '../../../src/node/sentinel/machine/instances.ts';
-import { awfulNetwork, calmNetwork, roughNetwork } from './network.ts';
+import { calmNetwork } from '../machines.ts';
+import { awfulNetwork, roughNetwork } from './network.ts';
 import type { SimSentinel } from './sim-sentinel.ts';
 import type { SimServer } from './sim-server.ts';
 import { Simulation } from './simulation.ts';

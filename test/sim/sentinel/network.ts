@@ -3,22 +3,16 @@
  * those sent during a partition arrive after it, and a connection may break with all that is under way. Commands may
  * also run twice.
  */
+
 import type { Reply } from '../../../src/client/command.ts';
 import type { Address } from '../../../src/node/sentinel/machine/address.ts';
 import type { Connection, ConnectionHandle, Request } from '../../../src/node/sentinel/machine/link.ts';
+import type { NetworkConditions } from '../machines.ts';
 import type { Session, SimHost } from './sim-host.ts';
 import type { SimSentinel } from './sim-sentinel.ts';
 import type { Simulation } from './simulation.ts';
 
-export interface NetworkConditions {
-  /** Probabilities from 0 to 1, for each message: the connection breaks, or the command runs twice. */
-  readonly loss: number;
-  readonly repetition: number;
-  readonly minDelayMs: number;
-  readonly maxDelayMs: number;
-}
-
-export const calmNetwork: NetworkConditions = { loss: 0, repetition: 0, minDelayMs: 1, maxDelayMs: 3 };
+/** A loss breaks the connection, and a repetition runs the command twice. */
 export const roughNetwork: NetworkConditions = { loss: 0.01, repetition: 0.1, minDelayMs: 1, maxDelayMs: 60 };
 export const awfulNetwork: NetworkConditions = {
   loss: 0.05,

@@ -2,11 +2,11 @@
  * Simulates masters with their replicas and Sentinels on a virtual clock. All randomness comes from one seed, so runs
  * are reproducible.
  */
-import { type Random, seededRandom } from '../../../src/core/random.ts';
+
 import type { Address } from '../../../src/node/sentinel/machine/address.ts';
 import type { Connection, ConnectionHandle } from '../../../src/node/sentinel/machine/link.ts';
-import { SimClock } from '../bus/sim-clock.ts';
-import { calmNetwork, type NetworkConditions, Wire } from './network.ts';
+import { MachineSimulation } from '../machines.ts';
+import { Wire } from './network.ts';
 import type { SimHost } from './sim-host.ts';
 import { MASTER_NAME, SimSentinel } from './sim-sentinel.ts';
 import { SimServer } from './sim-server.ts';
@@ -34,9 +34,7 @@ const smallGroup: GroupOptions = {
   parallelSyncs: 1,
 };
 
-export class Simulation {
-  readonly clock = new SimClock();
-  readonly random: Random;
+export class Simulation extends MachineSimulation<SimHost> {
   readonly masterNames: readonly string[];
   readonly servers: SimServer[] = [];
   readonly sentinels: SimSentinel[] = [];
@@ -44,18 +42,13 @@ export class Simulation {
   readonly witness: Witness;
   /** Events of the Sentinels and failures, with their time in seconds. */
   readonly events: string[] = [];
-  network: NetworkConditions = calmNetwork;
-  /** True if messages from one host cannot reach the other. */
-  isCut: (from: SimHost, to: SimHost) => boolean = () => false;
-  /** Probability that a Sentinel crashes during a save, before or after the file is replaced. */
-  crashesAtSave = 0;
   /** Probability that a file cannot be written. */
   saveFailures = 0;
 
   /** The first server of each master is the master. All Sentinels know all servers and each other. */
   constructor(seed: number, options: Partial<GroupOptions> = {}) {
+    super(seed);
     const group = { ...smallGroup, ...options };
-    this.random = seededRandom(seed);
     this.witness = new Witness(group.sentinels);
     this.masterNames = [MASTER_NAME, 'other'].slice(0, group.masters);
     for (const [net, name] of this.masterNames.entries()) {
@@ -122,23 +115,10 @@ export class Simulation {
     this.isCut = (a, b) => group.includes(a) !== group.includes(b);
   }
 
-  heal(): void {
-    this.isCut = () => false;
-  }
-
-  run(durationMs: number): void {
-    this.clock.run(durationMs);
-  }
-
   /** Runs until `condition` holds. Throws an error with `what` after `limitMs`. */
   runUntil(condition: () => boolean, what: string, limitMs = 120_000): void {
     if (!this.clock.run(limitMs, condition))
       throw new Error(`timeout after ${limitMs} simulated ms: ${what}\n${this.describe()}`);
-  }
-
-  delayMs(): number {
-    const { minDelayMs, maxDelayMs } = this.network;
-    return minDelayMs + this.random.below(maxDelayMs - minDelayMs + 1);
   }
 
   chance(share: number): boolean {
