@@ -1,11 +1,11 @@
 /** Runs the steps of action.yml as GitHub does: with bash, and with outputs in a file. */
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -19,9 +19,8 @@ interface Action {
 
 let temp: string;
 beforeEach(() => {
-  temp = mkdtempSync(join(tmpdir(), 'trib-action-'));
+  temp = tempDir();
 });
-afterEach(() => rmSync(temp, { recursive: true, force: true }));
 
 /** Runs the steps until one fails. Returns its exit code, and the outputs of all. */
 async function runAction(

@@ -2,12 +2,12 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { freePorts, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { outputOf } from '../helpers/programs/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -23,45 +23,41 @@ async function firstOfFreePorts(): Promise<number> {
 }
 
 it('the Dockerfile installs trib and starts a healthy cluster', async () => {
-  const context = mkdtempSync(join(tmpdir(), 'trib-docker-'));
+  const context = tempDir();
   const image = join(context, 'image');
   mkdirSync(image);
   const shell = (command: string, cwd: string, env = {}): Promise<string> =>
     outputOf('sh', ['-c', command], { cwd, env, timeoutMs: 600_000 });
-  try {
-    await shell(`npm pack --ignore-scripts --pack-destination ${context} && cp -r scripts ${context}`, root);
-    const port = await firstOfFreePorts();
-    const env = {
-      PORT: String(port),
-      npm_config_prefer_offline: 'true',
-      NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '',
-    };
-    let entryPoint: string[] = [];
-    let healthCheck = '';
-    for (const line of readFileSync(join(root, 'Dockerfile'), 'utf8').split('\n')) {
-      const [, instruction = '', rest = ''] = /^([A-Z]+) (.*)$/.exec(line) ?? [];
-      if (instruction === 'COPY') await shell(`cp ${rest.replace(/\S+$/, image)}`, context);
-      if (instruction === 'RUN') await shell(rest, image, env);
-      if (instruction === 'HEALTHCHECK') healthCheck = rest.replace(/^.*CMD /, '');
-      if (instruction === 'ENTRYPOINT') entryPoint = JSON.parse(rest) as string[];
-    }
-    const [program = '', ...args] = entryPoint;
-    const onlyHere = ['--bind', '127.0.0.1', '--cluster-announce-ip', '127.0.0.1'];
-    const service = spawn(program, [...args, ...onlyHere], {
-      cwd: image,
-      env: { ...process.env, ...env },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const ended = once(service, 'exit');
-    try {
-      const [printed] = await Promise.race([once(service.stdout, 'data'), ended]);
-      expect(String(printed)).toBe('The cluster is ready.\n');
-      await shell(healthCheck, image, env);
-    } finally {
-      service.kill('SIGTERM');
-    }
-    expect(await ended).toEqual([0, null]);
-  } finally {
-    rmSync(context, { recursive: true, force: true });
+  await shell(`npm pack --ignore-scripts --pack-destination ${context} && cp -r scripts ${context}`, root);
+  const port = await firstOfFreePorts();
+  const env = {
+    PORT: String(port),
+    npm_config_prefer_offline: 'true',
+    NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '',
+  };
+  let entryPoint: string[] = [];
+  let healthCheck = '';
+  for (const line of readFileSync(join(root, 'Dockerfile'), 'utf8').split('\n')) {
+    const [, instruction = '', rest = ''] = /^([A-Z]+) (.*)$/.exec(line) ?? [];
+    if (instruction === 'COPY') await shell(`cp ${rest.replace(/\S+$/, image)}`, context);
+    if (instruction === 'RUN') await shell(rest, image, env);
+    if (instruction === 'HEALTHCHECK') healthCheck = rest.replace(/^.*CMD /, '');
+    if (instruction === 'ENTRYPOINT') entryPoint = JSON.parse(rest) as string[];
   }
+  const [program = '', ...args] = entryPoint;
+  const onlyHere = ['--bind', '127.0.0.1', '--cluster-announce-ip', '127.0.0.1'];
+  const service = spawn(program, [...args, ...onlyHere], {
+    cwd: image,
+    env: { ...process.env, ...env },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = once(service, 'exit');
+  try {
+    const [printed] = await Promise.race([once(service.stdout, 'data'), ended]);
+    expect(String(printed)).toBe('The cluster is ready.\n');
+    await shell(healthCheck, image, env);
+  } finally {
+    service.kill('SIGTERM');
+  }
+  expect(await ended).toEqual([0, null]);
 });

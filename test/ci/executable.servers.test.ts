@@ -1,16 +1,16 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { until } from '../helpers/servers/servers.ts';
 
 const run = promisify(execFile);
 
 describe('the executable of npm run package', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-executable-'));
+  const dir = tempDir();
   const program = join(dir, 'trib');
   const trib = (...words: string[]): Promise<{ stdout: string }> =>
     // Without a Node.js on the PATH.
@@ -18,7 +18,6 @@ describe('the executable of npm run package', () => {
   beforeAll(async () => {
     await run(process.execPath, ['scripts/package.mjs', program]);
   });
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
   it('tells its version and shows help', async () => {
     expect((await trib('--version')).stdout).toMatch(/^trib\/\d/);

@@ -117,14 +117,8 @@ describeOn(serversAnd('redis-6'), (engine) => {
   });
 
   it('accepts a password for nodes without one', async () => {
-    const open = await startCluster(3, { engine: 'redis-server' });
-    try {
-      const ran = checked(
-        await trib(['check', open.addresses[0] ?? ''], { env: { REDISCLI_AUTH: password } }),
-      );
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
-    } finally {
-      await open.stop();
-    }
+    await using open = await startCluster(3, { engine: 'redis-server' });
+    const ran = checked(await trib(['check', open.addresses[0] ?? ''], { env: { REDISCLI_AUTH: password } }));
+    expect([ran.code, ran.stderr]).toEqual([0, '']);
   });
 });

@@ -1,7 +1,7 @@
 /** When trib gives way to other clients, and that it still finishes. `npm run bench -- share` measures how much. */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { poll } from '../../src/core/poll.ts';
 import { changePace } from '../../src/operations/pace/run.ts';
@@ -13,9 +13,7 @@ import { countKeys } from '../helpers/servers/clusters.ts';
 import { describeOn, needs } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { endings, load, moveWords, start, useSetUp } from './busy-masters.shared.ts';
-
-useSetUp();
+import { load, moveWords, start } from './busy-masters.shared.ts';
 
 /** The ports on which a run with --events gave way. */
 function gaveWayOn({ code, stdout, stderr }: Ran): number[] {
@@ -35,7 +33,7 @@ describe('Beside clients', () => {
     const [seed = ''] = live.addresses;
     const [source = 0, target = 0] = live.ports;
     const running = startTrib([...moveWords(live, 400, 'migrate'), '--rate', '100']);
-    endings.push(() => running.signal('SIGKILL'));
+    onTestFinished(() => running.signal('SIGKILL'));
     const untilGivingWayOn = async (...ports: number[]): Promise<void> => {
       // Asking more often would be a load.
       const find = async () => {
@@ -119,7 +117,7 @@ describeOn(['valkey-9', 'redis-8.8'], (engine) => {
 it('import, restore, sync and verify give way on busy servers only', needs('redis-server'), async () => {
   const live = await start('redis-server');
   const server = await startStandalone('redis-server', ['--repl-diskless-sync-delay', '0']);
-  endings.push(() => server.stop());
+  onTestFinished(() => server.stop());
   const keys = 30_000;
   await server.client.call('DEBUG', 'POPULATE', keys, 'key', 100);
   await server.client.call('SAVE');

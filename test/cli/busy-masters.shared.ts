@@ -1,16 +1,14 @@
 /** What the tests of busy-masters.*test.ts share. */
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
 import { currentWorld } from '../sim/world/world.ts';
 
-export const endings: (() => unknown)[] = [];
-
 export async function start(engine: TestEngine, replicas = 0): Promise<LiveCluster> {
   const live = await startCluster(3 * (1 + replicas), { engine, replicas, nodeTimeoutMs: 15_000 });
-  endings.push(() => live.stop());
+  onTestFinished(() => live.stop());
   return live;
 }
 
@@ -31,17 +29,11 @@ export async function load(port = 0): Promise<() => Promise<void>> {
     isStopped = true;
     return reading;
   };
-  endings.push(stop);
+  onTestFinished(stop);
   return stop;
 }
 
 export function moveWords(live: LiveCluster, slots: number, engine: string, to = 1): string[] {
   const [seed = ''] = live.addresses;
   return ['reshard', seed, '--range', `0-${slots - 1}`, '--to', live.idOf(to), '--engine', engine, '--yes'];
-}
-
-export function useSetUp(): void {
-  afterEach(async () => {
-    for (const end of endings.splice(0).reverse()) await end();
-  });
 }

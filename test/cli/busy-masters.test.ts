@@ -9,11 +9,9 @@ import { fillSlots } from '../helpers/data/filled-slots.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { simulated } from '../sim/world/vitest.ts';
-import { moveWords, start, useSetUp } from './busy-masters.shared.ts';
+import { moveWords, start } from './busy-masters.shared.ts';
 
 simulated();
-
-useSetUp();
 
 describe('--max-load', () => {
   it.each(['0', '101', '0.2', 'half'])('refuses %s', async (value) => {

@@ -1,25 +1,16 @@
 /** The folder where trib keeps its compiled code. */
+
 import { spawnSync } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import Module from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 /** Node.js writes the files itself. */
 const hasOwnCache = 'enableCompileCache' in Module;
 
-const cache = mkdtempSync(join(tmpdir(), 'trib-compiled-'));
-afterAll(() => rmSync(cache, { recursive: true, force: true }));
+const cache = tempDir();
 
 it.runIf(hasOwnCache)('is given to Node.js', () => {
   const home = join(cache, 'given');

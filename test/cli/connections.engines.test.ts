@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -112,20 +112,15 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
 
 describeOnRedis7('nodes that announce wrong ports', (redis7) => {
   it('are reached at the given addresses', async () => {
-    const live = await startCluster(3, redis7);
-    try {
-      await textsOf(live, 'CONFIG', 'SET', 'cluster-announce-port', '1');
-      const [first = ''] = live.addresses;
-      const alone = async (): Promise<string> => (await trib(['check', first])).stdout;
-      await until(async () => /Node 127.0.0.1:1 is unreachable/.test(await alone()), 'the ports to be known');
-      // A node that learns another port of a peer connects to it again.
-      const isLinked = (text: string): boolean => text.match(/:1@.* connected/g)?.length === 3;
-      await until(async () => (await textsOf(live, 'CLUSTER', 'NODES')).every(isLinked), 'the new links');
-      const together = await trib(['check', live.addresses.join(',')]);
-      expect([together.code, together.stderr], together.stdout).toEqual([0, '']);
-      for (const address of live.addresses) expect(together.stdout).toContain(` ${address}\n`);
-    } finally {
-      await live.stop();
-    }
+    await using live = await startCluster(3, redis7);
+    await textsOf(live, 'CONFIG', 'SET', 'cluster-announce-port', '1');
+    const [first = ''] = live.addresses;
+    const alone = async (): Promise<string> => (await trib(['check', first])).stdout;
+    await until(async () => /Node 127.0.0.1:1 is unreachable/.test(await alone()), 'the ports to be known');
+    // A node that learns another port of a peer connects to it again.
+    const isLinked = (text: string): boolean => text.match(/:1@.* connected/g)?.length === 3;
+    await until(async () => (await textsOf(live, 'CLUSTER', 'NODES')).every(isLinked), 'the new links');
+    const together = await expectDone('check', live.addresses.join(','));
+    for (const address of live.addresses) expect(together).toContain(` ${address}\n`);
   });
 });

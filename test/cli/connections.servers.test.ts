@@ -1,7 +1,7 @@
-import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { listen } from '../helpers/fakes/listen.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -15,18 +15,11 @@ describe('connecting to a cluster', () => {
   useSetUp({ engine: 'bundled', version: 'redis-7.0' });
 
   it('skips a node that accepts connections but never replies', async () => {
-    const silent = createServer(() => {});
-    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-    const address = silent.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
-    try {
-      const startMs = performance.now();
-      const ran = await withPassword(['info', `127.0.0.1:${port}`, live.addresses[0] ?? '']);
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
-      expect(performance.now() - startMs).toBeLessThan(12_000);
-    } finally {
-      silent.close();
-    }
+    await using silent = await listen();
+    const startMs = performance.now();
+    const ran = await withPassword(['info', `127.0.0.1:${silent.port}`, live.addresses[0] ?? '']);
+    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    expect(performance.now() - startMs).toBeLessThan(12_000);
   });
 
   it('queries all nodes in parallel, so hanging nodes cost little time', async () => {
@@ -51,37 +44,31 @@ describe('connecting to a cluster', () => {
 
 describe.skipIf(!hasIpv6)(`IPv6${ipv6Note}`, needs('redis-server'), () => {
   it('works for create, reshard and check', async () => {
-    const live = await startAlone(3, {
+    await using live = await startAlone(3, {
       engine: 'redis-server',
       directives: [['bind', '127.0.0.1 ::1']],
       nodeTimeoutMs: 1000,
     });
-    try {
-      const addresses = live.ports.map((port) => `[::1]:${port}`);
-      const made = await trib(['create', ...addresses, '--yes', '--wait']);
-      expect([made.code, made.stderr]).toEqual([0, '']);
-      expect(await textAt(live.ports[2] ?? 0, 'SET', 'foo', 'bar')).toBe('OK');
-      const [first = '', , third = ''] = addresses;
-      const words = [
-        'reshard',
-        '::1',
-        String(live.ports[0]),
-        '--from',
-        third,
-        '--to',
-        first,
-        '--slots',
-        '1300',
-      ];
-      const moved = await trib([...words, '--yes', '--json']);
-      expect([moved.code, JSON.parse(moved.stdout).keys]).toEqual([0, 1]);
-      for (const seed of [[first], [`redis://${first}`], ['::1', String(live.ports[1])]]) {
-        const ran = await trib(['check', ...seed]);
-        expect([ran.code, ran.stderr]).toEqual([0, '']);
-        expect(ran.stdout).toContain(`(using node ${seed[0]?.includes('redis') ? first : `[::1]:`}`);
-      }
-    } finally {
-      await live.stop();
+    const addresses = live.ports.map((port) => `[::1]:${port}`);
+    await expectDone('create', ...addresses, '--yes', '--wait');
+    expect(await textAt(live.ports[2] ?? 0, 'SET', 'foo', 'bar')).toBe('OK');
+    const [first = '', , third = ''] = addresses;
+    const words = [
+      'reshard',
+      '::1',
+      String(live.ports[0]),
+      '--from',
+      third,
+      '--to',
+      first,
+      '--slots',
+      '1300',
+    ];
+    const moved = await trib([...words, '--yes', '--json']);
+    expect([moved.code, JSON.parse(moved.stdout).keys]).toEqual([0, 1]);
+    for (const seed of [[first], [`redis://${first}`], ['::1', String(live.ports[1])]]) {
+      const stdout = await expectDone('check', ...seed);
+      expect(stdout).toContain(`(using node ${seed[0]?.includes('redis') ? first : `[::1]:`}`);
     }
   });
 });

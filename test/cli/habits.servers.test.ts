@@ -76,15 +76,11 @@ describe('a new user', () => {
   });
 
   it('is asked about replicas by create', async () => {
-    const live = await startAlone(6, { engine: 'bundled' });
-    try {
-      await terminal.start(`trib create ${live.ports.join(' ')} --dry-run`);
-      await terminal.see('1: 3 masters');
-      await terminal.press('Down', 'Enter');
-      expect(await terminal.ended()).toMatch(/3 masters.*3 replicas/);
-    } finally {
-      await live.stop();
-    }
+    await using live = await startAlone(6, { engine: 'bundled' });
+    await terminal.start(`trib create ${live.ports.join(' ')} --dry-run`);
+    await terminal.see('1: 3 masters');
+    await terminal.press('Down', 'Enter');
+    expect(await terminal.ended()).toMatch(/3 masters.*3 replicas/);
   });
 
   it('completes the name of a profile', async () => {

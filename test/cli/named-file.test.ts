@@ -1,8 +1,8 @@
-import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { readNamedFile } from '../../src/cli/named-file.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -13,8 +13,7 @@ const swapped = (bytes: Buffer): Buffer => Buffer.from(bytes).swap16();
 const utf16 = Buffer.from(text, 'utf16le');
 
 describe('files on the command line', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-named-file-'));
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+  const dir = tempDir();
 
   it.each<[string, Buffer]>([
     ['UTF-8', Buffer.from(text)],

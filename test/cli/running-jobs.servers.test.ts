@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vit
 import type { PaceChange } from '../../src/context/jobs/messages.ts';
 import { changePace, type PacedJob } from '../../src/operations/pace/run.ts';
 import { countOpenSlots, fillSlots } from '../helpers/data/filled-slots.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { type RunningProgram, startProgram, startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
 import { needs, type TestEngine } from '../helpers/servers/engines.ts';
@@ -95,9 +95,8 @@ describe('Beside a job', () => {
     const program = await startReshard('--rate', '100');
     await live.call(0, 'CLUSTER', 'SETSLOT', 16_000, 'IMPORTING', live.idOf(2));
     await live.call(2, 'CLUSTER', 'SETSLOT', 16_000, 'MIGRATING', live.idOf(0));
-    const fixed = await trib(['fix', seed, '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
-    expect(fixed.stdout).toMatch(/being moved: A reshard has been running .*skipped/);
+    const fixed = await expectDone('fix', seed, '--yes');
+    expect(fixed).toMatch(/being moved: A reshard has been running .*skipped/);
     expect(String(await live.linesOf(2))).not.toContain('[16000');
     expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
     const [first = 0, second = 0, third = 0] = before;
@@ -109,8 +108,7 @@ describe('Beside a job', () => {
     program.signal('SIGKILL');
     await program.ended;
     expect(await countOpenSlots(live)).toBeGreaterThan(0);
-    const fixed = await trib(['fix', seed, '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    await expectDone('fix', seed, '--yes');
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
 });

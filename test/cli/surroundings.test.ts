@@ -1,12 +1,13 @@
 /** Runs trib as containers and CI jobs do: without a home folder, with a full disk, with one log for both streams. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type Ran, run, tribScript } from '../helpers/programs/run.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'trib-surroundings-'));
+const dir = tempDir();
 let cluster: TestCluster;
 let seed: string;
 let moveOneSlot: string;
@@ -16,10 +17,7 @@ beforeAll(async () => {
   seed = `${from?.address}`;
   moveOneSlot = `trib reshard ${seed} --from ${from?.id} --to ${to?.id} --slots 1 --yes`;
 });
-afterAll(async () => {
-  await cluster.stop();
-  rmSync(dir, { recursive: true, force: true });
-});
+afterAll(() => cluster.stop());
 
 /** Runs a line of the shell. `preload` runs in the process of trib, before it. */
 function shell(line: string, preload = '', script = tribScript): Promise<Ran> {

@@ -90,41 +90,37 @@ describe(`odd text (seed ${seed})`, () => {
   });
 
   it('in zones, user names, keys and paths reaches no output as an escape', needs('valkey-9'), async () => {
-    const live = await startCluster(6, { engine: 'valkey-9', replicas: 1 });
-    try {
-      const text = `x'"$(false)\x1b[8m\x1b]0;x\x07\x9b`;
-      for (const index of [0, 1]) await live.call(index, 'CONFIG', 'SET', 'availability-zone', text);
-      await live.call(2, 'CONFIG', 'SET', 'availability-zone', 'b');
-      await live.call(0, 'ACL', 'SETUSER', text, 'on', 'nopass');
-      const [first = '', second = ''] = live.addresses;
-      for (const words of [
-        ['check', first],
-        ['export', first],
-        ['locate', first, text],
-        ['failover', first, '--away-from', `${text}?`],
-        [
-          'reshard',
-          first,
-          '--from',
-          first,
-          '--to',
-          second,
-          '--slots',
-          '1',
-          '--dry-run',
-          '--plan',
-          `${live.dir}/${text}`,
-        ],
-      ]) {
-        for (const mode of [[], ['--json']]) {
-          const { stdout, stderr } = await trib([...words, ...mode]);
-          expect(stdout + stderr, words[0]).toContain('$(false)');
-          expect(stdout + stderr, words[0]).not.toMatch(controls);
-          if (mode.length > 0) expect(JSON.parse(stdout)).toBeTypeOf('object');
-        }
+    await using live = await startCluster(6, { engine: 'valkey-9', replicas: 1 });
+    const text = `x'"$(false)\x1b[8m\x1b]0;x\x07\x9b`;
+    for (const index of [0, 1]) await live.call(index, 'CONFIG', 'SET', 'availability-zone', text);
+    await live.call(2, 'CONFIG', 'SET', 'availability-zone', 'b');
+    await live.call(0, 'ACL', 'SETUSER', text, 'on', 'nopass');
+    const [first = '', second = ''] = live.addresses;
+    for (const words of [
+      ['check', first],
+      ['export', first],
+      ['locate', first, text],
+      ['failover', first, '--away-from', `${text}?`],
+      [
+        'reshard',
+        first,
+        '--from',
+        first,
+        '--to',
+        second,
+        '--slots',
+        '1',
+        '--dry-run',
+        '--plan',
+        `${live.dir}/${text}`,
+      ],
+    ]) {
+      for (const mode of [[], ['--json']]) {
+        const { stdout, stderr } = await trib([...words, ...mode]);
+        expect(stdout + stderr, words[0]).toContain('$(false)');
+        expect(stdout + stderr, words[0]).not.toMatch(controls);
+        if (mode.length > 0) expect(JSON.parse(stdout)).toBeTypeOf('object');
       }
-    } finally {
-      await live.stop();
     }
   });
 });

@@ -1,8 +1,7 @@
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { Connection } from '../../src/client/connection.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { listen } from '../helpers/fakes/listen.ts';
 
 const readBytes = 64 * 1024;
 
@@ -12,11 +11,10 @@ describe.each(['write', 'end'] as const)('a server that replies with socket.%s',
     'is read to the end of a string of %i bytes',
     async (length) => {
       const text = Buffer.alloc(length, '0123456789a').toString();
-      const server = createServer((socket) => {
+      await using server = await listen((socket) => {
         socket.once('data', () => socket[method](`$${length}\r\n${text}\r\n`));
       });
-      await once(server.listen(0, '127.0.0.1'), 'listening');
-      const { port } = server.address() as AddressInfo;
+      const { port } = server;
       const connection = await Connection.open({ host: '127.0.0.1', port }, systemClock, {
         tls: undefined,
         connectTimeoutMs: 60_000,
@@ -25,7 +23,6 @@ describe.each(['write', 'end'] as const)('a server that replies with socket.%s',
         expect((await connection.send([['GET', 'a']], 60_000)).map(String)).toEqual([text]);
       } finally {
         connection.close();
-        server.close();
       }
     },
   );

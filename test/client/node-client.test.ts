@@ -1,20 +1,15 @@
-import { createServer } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { ConnectionLost, ReplyError } from '../../src/client/command.ts';
 import { type ClientOptions, defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { Address } from '../../src/protocol/text/addresses.ts';
+import { listen } from '../helpers/fakes/listen.ts';
 import { type Script, type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
-
-const closing: (() => Promise<void> | void)[] = [];
-afterEach(async () => {
-  for (const close of closing.splice(0).reverse()) await close();
-});
 
 async function serve(script: Script): Promise<ScriptedServer> {
   const server = await scriptedServer(script);
-  closing.push(() => server.stop());
+  onTestFinished(() => server.stop());
   return server;
 }
 
@@ -24,7 +19,7 @@ function client(address: Address, options: Partial<ClientOptions> = {}): NodeCli
     { ...defaultClientOptions, retryTimeoutMs: 2000, ...options },
     systemClock,
   );
-  closing.push(() => made.close());
+  onTestFinished(() => made.close());
   return made;
 }
 
@@ -73,11 +68,8 @@ describe('NodeClient', () => {
   });
 
   it('reports a refused connection', async () => {
-    const probe = createServer();
-    await new Promise<void>((resolve) => probe.listen(0, '127.0.0.1', resolve));
-    const bound = probe.address();
-    const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
-    await new Promise((resolve) => probe.close(resolve));
+    const { port, stop } = await listen();
+    await stop();
     await expect(client({ host: '127.0.0.1', port }).call(['PING'])).rejects.toMatchObject({
       code: 'connect',
       message: `Cannot connect to 127.0.0.1:${port}: connection refused.`,
@@ -114,13 +106,10 @@ describe('NodeClient', () => {
   });
 
   it('reports a port that does not reply with RESP', async () => {
-    const server = createServer((socket) =>
+    const { port, stop } = await listen((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')),
     );
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    closing.push(() => new Promise((resolve) => server.close(() => resolve())));
-    const bound = server.address();
-    const port = typeof bound === 'object' && bound !== null ? bound.port : 0;
+    onTestFinished(stop);
     const asked = client({ host: '127.0.0.1', port }).call(['PING']);
     await expect(asked).rejects.toThrow('did not reply with the Redis protocol');
   });
@@ -167,7 +156,7 @@ describe('NodeClient', () => {
   it('is shared per node and purpose in a ClientPool', async () => {
     const server = await serve(() => '+OK\r\n');
     const pool = new ClientPool(defaultClientOptions, systemClock);
-    closing.push(() => pool.close());
+    onTestFinished(() => pool.close());
     const node = { id: '', address: server.address };
     expect(pool.at(node)).toBe(pool.at({ ...node }));
     expect(pool.at(node)).not.toBe(pool.at(node, 'migrate'));

@@ -1,9 +1,10 @@
 /** Runs the commands as exactly the users that docs/safety.md defines. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { startCluster, startServer, type TestNode } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { signalled, trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, isRedis6, on } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -23,10 +24,9 @@ describeOn(
         config: { appendonly: 'no', 'cluster-node-timeout': '3000' },
       });
       const source = await startServer();
-      const dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
+      const dir = tempDir();
       onTestFinished(async () => {
         await Promise.all([cluster.stop(), source.stop()]);
-        rmSync(dir, { recursive: true });
       });
       const nodes = cluster.spares;
       expect(definitions).toHaveLength(2);

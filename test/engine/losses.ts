@@ -4,7 +4,6 @@ import { defaultMoveOptions, reshard } from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import type { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { watchPackets } from '../helpers/faults/packets.ts';
 import { until } from '../helpers/servers/servers.ts';
 import type { Scenario } from '../sim/world/seeds.ts';
 import type { World } from '../sim/world/world.ts';
@@ -79,7 +78,7 @@ const migrated =
 
 /** A lost key arrives under another name, so that not even the count of keys shows its loss. */
 function loseKeys(world: World, perMille: number): void {
-  watchPackets(world, (_, packet) => {
+  world.network.watch((_, packet) => {
     for (const found of packet.latin1Slice().matchAll(migrated))
       if (world.random.below(1000) < perMille) packet.write('nil', found.index + found[0].length);
   });

@@ -11,38 +11,34 @@ async function errorOfMove(
   directives: (index: number) => readonly string[],
   fill: (source: ClusterMember) => Promise<void>,
 ): Promise<string> {
-  const cluster = await MixedCluster.start(engines, directives);
+  await using cluster = await MixedCluster.start(engines, directives);
+  const [source, target] = [cluster.member(0), cluster.member(1)];
+  await cluster.shareSlots(0, 1, 2);
+  for (const [index, member] of cluster.members.entries())
+    await member.text('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
+  for (const member of cluster.members.slice(1)) await source.meet(member);
+  await cluster.untilAgreed();
+  await fill(source);
+  const ids = [await source.id(), await target.id()];
+  const operation = reshard({
+    seeds: [{ host: '127.0.0.1', port: source.port }],
+    request: () => ({
+      slots: 1,
+      targetId: ids[1] ?? '',
+      sourceIds: [ids[0] ?? ''],
+      options: { ...defaultMoveOptions, engine: 'migrate' },
+    }),
+  });
+  let message = 'none';
   try {
-    const [source, target] = [cluster.member(0), cluster.member(1)];
-    await cluster.shareSlots(0, 1, 2);
-    for (const [index, member] of cluster.members.entries())
-      await member.text('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
-    for (const member of cluster.members.slice(1)) await source.meet(member);
-    await cluster.untilAgreed();
-    await fill(source);
-    const ids = [await source.id(), await target.id()];
-    const operation = reshard({
-      seeds: [{ host: '127.0.0.1', port: source.port }],
-      request: () => ({
-        slots: 1,
-        targetId: ids[1] ?? '',
-        sourceIds: [ids[0] ?? ''],
-        options: { ...defaultMoveOptions, engine: 'migrate' },
-      }),
-    });
-    let message = 'none';
-    try {
-      for await (const _ of operation);
-    } catch (error) {
-      if (!(error instanceof TribError)) throw error;
-      message = `${error.code}: ${error.message}`;
-    }
-    const views = await Promise.all(cluster.members.map((member) => member.text('CLUSTER', 'NODES')));
-    expect(views.filter((view) => /\[\d+-[<>]-/.test(view))).toEqual([]);
-    return message.replaceAll(/127\.0\.0\.1:\d+/g, 'NODE');
-  } finally {
-    await cluster.stop();
+    for await (const _ of operation);
+  } catch (error) {
+    if (!(error instanceof TribError)) throw error;
+    message = `${error.code}: ${error.message}`;
   }
+  const views = await Promise.all(cluster.members.map((member) => member.text('CLUSTER', 'NODES')));
+  expect(views.filter((view) => /\[\d+-[<>]-/.test(view))).toEqual([]);
+  return message.replaceAll(/127\.0\.0\.1:\d+/g, 'NODE');
 }
 
 // {06S} is in slot 0.

@@ -4,8 +4,7 @@
  * operation replaced by a recorder, and compares what the operation was given.
  */
 
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { inspect } from 'node:util';
 import type { Command } from '@oclif/core/command';
@@ -31,10 +30,11 @@ import * as candidates from '../../src/operations/resume/candidates.ts';
 import * as up from '../../src/operations/up/foreground.ts';
 import { defaultMoveOptions, PLAN_VERSION, type Plan } from '../../src/plan/plan.ts';
 import { serialisePlan } from '../../src/plan/plan-file.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { clusterOf, threeMasters } from '../helpers/fakes/views.ts';
 import { src } from './folders.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'trib-flags-'));
+const dir = tempDir();
 const [pem, planFile, layoutFile] = ['any.pem', 'plan.json', 'layout.yaml'].map((name) => join(dir, name));
 const topology = clusterOf(threeMasters);
 const { seed } = topology;
@@ -161,7 +161,6 @@ beforeAll(async () => {
 afterAll(() => {
   vi.restoreAllMocks();
   process.exitCode = 0;
-  rmSync(dir, { recursive: true });
 });
 
 /** Undefined if the command line is refused. */

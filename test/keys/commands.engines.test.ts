@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { Pace } from '../../src/context/throttle/pace.ts';
@@ -9,6 +8,7 @@ import { systemClock } from '../../src/core/clock.ts';
 import { deleteKeys } from '../../src/index.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import type { TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type RunOptions, signalled, trib, tribScript } from '../helpers/programs/run.ts';
 import { byDefault, describeOn } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -21,7 +21,7 @@ const rightsOfManual = />PASSWORD (.*)/.exec(manual)?.[1] ?? '';
 simulated();
 
 describeOn(['bundled', 'redis-8.8'], (engine) => {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-keys-'));
+  const dir = tempDir();
   let cluster: TestCluster;
   let seed = '';
   beforeAll(async () => {

@@ -1,22 +1,21 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import forge from 'node-forge';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { type GeneratedCertificates, generateCertificates } from '../../src/local/certificates.ts';
 import { makeTlsFiles, requireNoTlsFolder, type TlsFiles, testTls, tlsFilesOf } from '../../src/local/tls.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 const dayMs = 24 * 3600 * 1000;
 let dir: string;
 let made: GeneratedCertificates;
 beforeAll(async () => {
-  dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
+  dir = tempDir();
   made = await generateCertificates(systemClock.nowMs(), systemRandom);
 });
-afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 function filesWith(name: string, { authority, cert, key }: GeneratedCertificates): TlsFiles {
   const folder = join(dir, name);

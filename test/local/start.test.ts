@@ -1,22 +1,21 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/core/clock.ts';
 import { freePorts, isPortFree, portsFrom } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '../../src/local/process.ts';
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startNodeProcess } from '../helpers/servers/start-process.ts';
 
 let dir: string;
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
+  dir = tempDir();
 });
-afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 function listenOn(port: number): Promise<() => Promise<void>> {
   return new Promise((resolve, reject) => {

@@ -1,18 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TextSocket } from '../helpers/clients/text-socket.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { listen } from '../helpers/fakes/listen.ts';
 import { type NodeProcess, nodeReady, runNode } from '../helpers/servers/node-process.ts';
 import { until } from '../helpers/servers/servers.ts';
 
@@ -20,12 +12,11 @@ describe('bin/trib-node.js', () => {
   let dir: string;
   const children: ChildProcess[] = [];
   beforeAll(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-main-'));
+    dir = tempDir();
   });
   afterEach(() => {
     for (const child of children.splice(0)) child.kill('SIGKILL');
   });
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
   const run = (argv: readonly string[], stdin = ''): NodeProcess => {
     const running = runNode(argv, stdin);
@@ -147,10 +138,8 @@ describe('bin/trib-node.js', () => {
   });
 
   it('reports a port that is in use', async () => {
-    const server = createServer();
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const address = server.address();
-    const port = address !== null && typeof address === 'object' ? address.port : 0;
+    await using server = await listen();
+    const { port } = server;
     const node = run(['--port', String(port), '--bind', '127.0.0.1']);
     expect(await node.ended).toBe(1);
     expect(node.stdout).toContain(
@@ -158,7 +147,6 @@ describe('bin/trib-node.js', () => {
     );
     expect(node.stdout).toContain(`Failed listening on port ${port} (TCP), aborting.`);
     expect(node.stderr).toBe('');
-    server.close();
   });
 
   it('rename-command renames and disables commands', async () => {

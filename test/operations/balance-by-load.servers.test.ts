@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { watchUntil } from '../helpers/programs/watch-lines.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
@@ -46,9 +46,8 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
     it('reports a single slot with all the load and shows it in the map', async () => {
       const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
       try {
-        const done = await trib(['rebalance', first, '--by', 'cpu', '--measure', '1']);
-        expect([done.code, done.stderr]).toEqual([0, '']);
-        expect(done.stdout).toContain(`Slot ${slots[0]} alone has 100% of the load`);
+        const done = await expectDone('rebalance', first, '--by', 'cpu', '--measure', '1');
+        expect(done).toContain(`Slot ${slots[0]} alone has 100% of the load`);
         expect((await slotCountsOf(live)).sort()).toEqual([5461, 5461, 5462]);
         const { stdout } = await trib(['slots', first, '--heat', '--measure', '1', '--json']);
         const [hottest] = JSON.parse(stdout).slots;
@@ -76,9 +75,17 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
     it.each(['cpu', 'network'])('--by %s distributes three hot slots over three masters', async (by) => {
       const stop = await startWriting(live.ports[0] ?? 0, keys);
       try {
-        const done = await trib(['rebalance', first, '--by', by, '--measure', '1', '--dry-run', '--json']);
-        expect([done.code, done.stderr]).toEqual([0, '']);
-        const { steps } = JSON.parse(done.stdout).plan;
+        const done = await expectDone(
+          'rebalance',
+          first,
+          '--by',
+          by,
+          '--measure',
+          '1',
+          '--dry-run',
+          '--json',
+        );
+        const { steps } = JSON.parse(done).plan;
         const moves = steps.filter(({ kind }: { kind: string }) => kind === 'move-slots');
         expect(new Set(moves.map(({ target }: { target: { id: string } }) => target.id)).size).toBe(2);
         for (const { slots: moved } of moves) {
@@ -94,8 +101,7 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
     it('moves only the hot slots, under traffic', async () => {
       const stop = await startWriting(live.ports[0] ?? 0, keys);
       try {
-        const done = await trib(['rebalance', first, '--by', 'cpu', '--measure', '1']);
-        expect([done.code, done.stderr]).toEqual([0, '']);
+        await expectDone('rebalance', first, '--by', 'cpu', '--measure', '1');
       } finally {
         await stop();
       }
@@ -115,14 +121,10 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
 
 describeOn(['redis-server', 'redis-8'], (engine) => {
   it('lists the servers that can balance by load', async () => {
-    const live = await startCluster(3, { engine });
-    try {
-      const refused = await trib(['slots', live.addresses[0] ?? '', '--heat']);
-      expect(refused.code).toBe(1);
-      expect(refused.stderr).toContain('cannot report the load of its slots (CLUSTER SLOT-STATS).');
-      expect(refused.stderr).toContain('Valkey 8.0 or Redis 8.2');
-    } finally {
-      await live.stop();
-    }
+    await using live = await startCluster(3, { engine });
+    const refused = await trib(['slots', live.addresses[0] ?? '', '--heat']);
+    expect(refused.code).toBe(1);
+    expect(refused.stderr).toContain('cannot report the load of its slots (CLUSTER SLOT-STATS).');
+    expect(refused.stderr).toContain('Valkey 8.0 or Redis 8.2');
   });
 });

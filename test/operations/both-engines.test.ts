@@ -1,12 +1,13 @@
 /** Every command that moves slots, on bundled nodes: with MIGRATE, and with atomic migration. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { countSlots } from '../../src/cluster/topology.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost } from '../helpers/data/intact.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -25,17 +26,14 @@ describe.each([
   let eventsBefore: number;
   let [first, last] = ['', ''];
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
+    dir = tempDir();
     cluster = await startCluster({ masters: 4, config: { 'cluster-node-timeout': '5000' } });
     [first = '', , , last = ''] = cluster.nodes.map(({ address }) => address);
     port = cluster.nodes[0]?.port ?? 0;
     eventsBefore = 0;
     await loadDataset(port, dataset);
   });
-  afterEach(async () => {
-    await cluster.stop();
-    rmSync(dir, { recursive: true });
-  });
+  afterEach(() => cluster.stop());
 
   const expectMove = (words: readonly string[], slotsOfLast: number): Promise<void> =>
     expectDone([...words, '--engine', engine], slotsOfLast);

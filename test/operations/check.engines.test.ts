@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { redisCli, trib } from '../helpers/programs/run.ts';
+import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -12,13 +12,12 @@ describeOnRedis7('trib check, info, nodes, slots and call', (redis7) => {
   useSetUp(redis7);
 
   it('check prints the lines of redis-cli, in any order of nodes', async () => {
-    const ours = await trib(['check', seed]);
-    expect([ours.code, ours.stderr]).toEqual([0, '']);
+    const ours = await expectDone('check', seed);
     if (redis7.engine === 'redis-server') {
       const theirs = await redisCli(['--cluster', 'check', seed]);
-      expect(ours.stdout.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());
+      expect(ours.trim().split('\n').sort()).toEqual(plain(theirs.stdout).trim().split('\n').sort());
     }
-    await expect(live.normalise(ours.stdout)).toMatchFileSnapshot('../transcripts/check.txt');
+    await expect(live.normalise(ours)).toMatchFileSnapshot('../transcripts/check.txt');
   });
 
   it('nodes and slots print a table and a map', async () => {

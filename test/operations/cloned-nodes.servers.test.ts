@@ -1,20 +1,14 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterEach, expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expect, it } from 'vitest';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { describeOn, runsSlowTests } from '../helpers/servers/engines.ts';
-import { type Servers, startServers } from '../helpers/servers/servers.ts';
+import { startServers } from '../helpers/servers/servers.ts';
 import { textAt } from './unfit-servers.shared.ts';
-
-let servers: Servers | undefined;
-afterEach(async () => {
-  await servers?.stop();
-  servers = undefined;
-});
 
 describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine) => {
   it('create and add-node refuse nodes with the same nodes.conf and show the cure', async () => {
-    servers = await startServers(Array(5).fill(engine));
+    await using servers = await startServers(Array(5).fill(engine));
     const { dirOf } = servers;
     const addresses = await servers.restartElsewhere(() =>
       copyFile(join(dirOf(0), 'nodes.conf'), join(dirOf(4), 'nodes.conf')),
@@ -35,8 +29,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       expect.stringContaining(`Nodes ${a} and ${clone} have the same node ID`),
     ]);
     await textAt(clone, 'CLUSTER', 'RESET', 'HARD');
-    const cured = await trib(['add-node', clone, b]);
-    expect([cured.code, cured.stderr]).toEqual([0, '']);
+    await expectDone('add-node', clone, b);
     const known = await trib(['add-node', clone, b]);
     expect([known.code, known.stderr]).toEqual([5, expect.stringContaining('is already in this cluster')]);
     expect((await trib(['add-node', d, b])).code).toBe(0);

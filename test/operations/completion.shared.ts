@@ -1,8 +1,9 @@
 /** What the tests of completion.*test.ts share. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect } from 'vitest';
+import { beforeAll, expect } from 'vitest';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 export let dir: string;
@@ -10,7 +11,7 @@ export const scripts = new Map<string, string>();
 
 export function useSetUp(): void {
   beforeAll(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-completion-'));
+    dir = tempDir();
     for (const shell of ['bash', 'zsh', 'fish']) {
       const { code, stdout } = await trib(['completion', shell]);
       expect(code).toBe(0);
@@ -18,5 +19,4 @@ export function useSetUp(): void {
       writeFileSync(join(dir, shell), stdout);
     }
   });
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 }

@@ -5,7 +5,7 @@ import { afterEach, expect, it } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { redisCli, trib } from '../helpers/programs/run.ts';
+import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -159,21 +159,17 @@ describeOnRedis7('trib create', (redis7) => {
       );
       connection.close();
     }
-    const made = await trib(['create', ...cluster.addresses, '--yes', '--wait']);
-    expect([made.code, made.stderr], made.stdout).toEqual([0, '']);
-    expect(made.stdout).toContain('[OK] All 16384 slots covered.');
-    expect(made.stdout).toContain(
-      'Clients on this machine cannot reach the addresses that the nodes announce',
-    );
-    for (const port of announced) expect(made.stdout).toContain(`127.0.0.1:${port}`);
+    const made = await expectDone('create', ...cluster.addresses, '--yes', '--wait');
+    expect(made).toContain('[OK] All 16384 slots covered.');
+    expect(made).toContain('Clients on this machine cannot reach the addresses that the nodes announce');
+    for (const port of announced) expect(made).toContain(`127.0.0.1:${port}`);
   });
 
   it('saves the plan before the first change; apply finishes it', async () => {
     const cluster = await alone(3);
     const file = join(cluster.dir, 'plan.json');
     const words = ['create', ...cluster.addresses, '--plan', file];
-    const dry = await trib([...words, '--dry-run']);
-    expect([dry.code, dry.stderr]).toEqual([0, '']);
+    await expectDone(...words, '--dry-run');
     expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
     expect(await slotsOf(cluster, 0)).toBe('');
     await rm(file);

@@ -1,13 +1,13 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { create } from '../../src/operations/create/run.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
+import { startStandalone } from '../helpers/servers/standalone.ts';
 
 const seed = 20_251_127;
 const keyCount = 5000;
@@ -39,14 +39,12 @@ describe('bundled nodes', () => {
     await Promise.all([source?.stop(), target?.stop()]);
   });
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-bundled-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
   it('restore a backup from replicas into a cluster with other shards', async () => {
     const [from = '', to = ''] = [source.addresses[0], target.addresses[0]];
-    const saved = await trib(['backup', from, join(dir, 'b')]);
-    expect([saved.code, saved.stderr]).toEqual([0, '']);
+    await expectDone('backup', from, join(dir, 'b'));
     const { files } = JSON.parse(readFileSync(join(dir, 'b', 'backup.json'), 'utf8'));
     expect(files).toHaveLength(3);
     for (const { master, savedFrom } of files) expect(savedFrom.id).not.toBe(master.id);
@@ -63,31 +61,27 @@ describe('bundled nodes', () => {
     ['without --copy', []],
   ])('import keys %s', async (_, more) => {
     const to = target.addresses[0] ?? '';
-    const outside: Standalone = await startStandalone('bundled');
-    try {
-      for (let key = 0; key < 2000; key++)
-        await outside.client.text(
-          'SET',
-          `key:${key}`,
-          `value ${key}`,
-          ...(key % 3 === 0 ? ['EX', '5000'] : []),
-        );
-      const expected = await copiesOn([outside.port]);
-      const imported = await trib([
-        'import',
-        to,
-        '--from',
-        `127.0.0.1:${outside.port}`,
-        ...more,
-        '--yes',
-        '--json',
-      ]);
-      expect(JSON.parse(imported.stdout)).toMatchObject({ ok: true, keys: { written: 2000 } });
-      expect(compareCopies(expected, await copiesOn(await masterPorts(to)), driftMs)).toEqual([]);
-      expect(await outside.client.text('DBSIZE')).toBe(more.length > 0 ? '2000' : '0');
-      expect((await trib(['call', to, 'flushall'])).code).toBe(0);
-    } finally {
-      await outside.stop();
-    }
+    await using outside = await startStandalone('bundled');
+    for (let key = 0; key < 2000; key++)
+      await outside.client.text(
+        'SET',
+        `key:${key}`,
+        `value ${key}`,
+        ...(key % 3 === 0 ? ['EX', '5000'] : []),
+      );
+    const expected = await copiesOn([outside.port]);
+    const imported = await trib([
+      'import',
+      to,
+      '--from',
+      `127.0.0.1:${outside.port}`,
+      ...more,
+      '--yes',
+      '--json',
+    ]);
+    expect(JSON.parse(imported.stdout)).toMatchObject({ ok: true, keys: { written: 2000 } });
+    expect(compareCopies(expected, await copiesOn(await masterPorts(to)), driftMs)).toEqual([]);
+    expect(await outside.client.text('DBSIZE')).toBe(more.length > 0 ? '2000' : '0');
+    expect((await trib(['call', to, 'flushall'])).code).toBe(0);
   });
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { exportLayout, type KeyLocation, locate } from '../../src/index.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../src/testing/index.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { allEngines, describeOn, on } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -70,11 +70,10 @@ describeOn(allEngines, (engine) => {
   });
 
   it.each([[[]], [['--json']]])('exports a file without differences: %j', async (flags) => {
-    const exported = await trib(['export', `localhost:${last.port}`, ...flags]);
-    expect([exported.code, exported.stderr]).toEqual([0, '']);
-    expect(exported.stdout).toMatch(/weight"?: 5633/);
-    expect(exported.stdout).not.toContain('localhost');
-    expect((await trib(['diff', '-'], { input: exported.stdout })).code).toBe(0);
+    const exported = await expectDone('export', `localhost:${last.port}`, ...flags);
+    expect(exported).toMatch(/weight"?: 5633/);
+    expect(exported).not.toContain('localhost');
+    expect((await trib(['diff', '-'], { input: exported })).code).toBe(0);
   });
 
   it('reports a master that does not answer', async () => {

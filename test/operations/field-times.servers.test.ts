@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone } from '../helpers/programs/run.ts';
 import { startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { MixedCluster } from '../helpers/servers/mixed-cluster.ts';
@@ -22,8 +22,7 @@ describeOn(['redis-8', 'valkey-9'], (server) => {
     const live = await startCluster(3, { engine: server });
     try {
       await source.client.pipeline(commands);
-      const done = await trib(['import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`]);
-      expect([done.code, done.stderr]).toEqual([0, '']);
+      await expectDone('import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`);
       const owner = await RawConnection.open(live.ports[0] ?? 0);
       expect(await owner.call(...question)).toEqual([expireAtMs, -1]);
       owner.close();
@@ -33,20 +32,15 @@ describeOn(['redis-8', 'valkey-9'], (server) => {
   });
 
   it('arrive when fix completes an interrupted move from a bundled node', async () => {
-    const mixed = await MixedCluster.start(['bundled', server]);
-    try {
-      const [source, target] = [mixed.member(0), mixed.member(1)];
-      await mixed.shareSlots(0, 1);
-      await source.meet(target);
-      await mixed.untilAgreed();
-      await source.client.pipeline(commands);
-      await target.text('CLUSTER', 'SETSLOT', 0, 'IMPORTING', await source.id());
-      await source.text('CLUSTER', 'SETSLOT', 0, 'MIGRATING', await target.id());
-      const done = await trib(['fix', `127.0.0.1:${source.port}`, '--yes']);
-      expect([done.code, done.stderr]).toEqual([0, '']);
-      expect(await target.call(...question)).toEqual([expireAtMs, -1]);
-    } finally {
-      await mixed.stop();
-    }
+    await using mixed = await MixedCluster.start(['bundled', server]);
+    const [source, target] = [mixed.member(0), mixed.member(1)];
+    await mixed.shareSlots(0, 1);
+    await source.meet(target);
+    await mixed.untilAgreed();
+    await source.client.pipeline(commands);
+    await target.text('CLUSTER', 'SETSLOT', 0, 'IMPORTING', await source.id());
+    await source.text('CLUSTER', 'SETSLOT', 0, 'MIGRATING', await target.id());
+    await expectDone('fix', `127.0.0.1:${source.port}`, '--yes');
+    expect(await target.call(...question)).toEqual([expireAtMs, -1]);
   });
 });

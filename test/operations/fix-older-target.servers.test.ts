@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { describeOn, type RealServer } from '../helpers/servers/engines.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
 
@@ -21,8 +21,7 @@ describeOn(newer, (engine) => {
   it('trib fix returns a slot whose keys the target cannot read to its source, with all keys', async () => {
     servers = await startServers([engine, 'redis-server', 'redis-server'], { nodeTimeoutMs: 3000 });
     const { nodes, addresses } = servers;
-    const made = await trib(['create', ...addresses, '--yes', '--wait']);
-    expect([made.code, made.stderr]).toEqual([0, '']);
+    await expectDone('create', ...addresses, '--yes', '--wait');
     connections = await Promise.all(nodes.map(({ port }) => RawConnection.open(port)));
     const [source, target] = connections as [RawConnection, RawConnection];
     const [sourceId, targetId] = [await source.text('CLUSTER', 'MYID'), await target.text('CLUSTER', 'MYID')];
@@ -36,8 +35,7 @@ describeOn(newer, (engine) => {
     await target.text('ASKING');
     expect(await target.text('SET', `${shared}new`, 'brought back')).toBe('OK');
 
-    const fixed = await trib(['fix', addresses[1] ?? '', '--yes']);
-    expect([fixed.code, fixed.stderr], fixed.stdout).toEqual([0, '']);
+    await expectDone('fix', addresses[1] ?? '', '--yes');
     expect(await source.text('GET', `${full}old`)).toBe('kept');
     expect(await source.text('GET', `${shared}old`)).toBe('kept');
     expect(await source.text('GET', `${shared}new`)).toBe('brought back');

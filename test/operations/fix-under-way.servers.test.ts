@@ -1,13 +1,13 @@
 /** Tests repairs while clients read and write, and after SIGKILL. */
 
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { fix } from '../../src/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import {
   allStates,
   BrokenCluster,
@@ -82,7 +82,7 @@ describe('A disturbed repair', needs('redis-server'), () => {
 
   it('is completed by running it again or by trib resume, after SIGKILL at any command', async () => {
     broken = await BrokenCluster.start('redis-server');
-    dir = mkdtempSync(join(tmpdir(), 'trib-fix-'));
+    dir = tempDir();
     const killer = join(import.meta.dirname, '../helpers/faults/crash-after.mjs');
     const countFile = join(dir, 'count');
     const address = `127.0.0.1:${broken.seed.port}`;

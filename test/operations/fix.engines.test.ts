@@ -1,5 +1,5 @@
-import { afterEach, expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { expect, it } from 'vitest';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -7,11 +7,6 @@ import { fixWithoutMaster, get, on, tags } from './fix.shared.ts';
 
 simulated();
 
-let live: LiveCluster | undefined;
-afterEach(async () => {
-  await live?.stop();
-  live = undefined;
-});
 /** Slots of the first master. */
 const [halfMoved, differing, uncovered] = [10, 20, 30];
 
@@ -46,7 +41,7 @@ async function breakSlots(cluster: LiveCluster): Promise<void> {
 describeOnRedis7('trib fix', (redis7) => {
   if (runsSlowTests(redis7.engine))
     it('repairs slots and lists conflicting keys; --replace keeps the served value', async () => {
-      live = await startCluster(3, redis7);
+      await using live = await startCluster(3, redis7);
       const seed = live.addresses[0] ?? '';
       await breakSlots(live);
 
@@ -86,9 +81,8 @@ describeOnRedis7('trib fix', (redis7) => {
         { ok: false, operation: 'fix', differing: [{ slot: differing, keys: [`{${tags[differing]}}a`] }] },
       ]);
 
-      const replaced = await trib(['fix', seed, '--yes', '--replace', '--search-multiple-owners']);
-      expect([replaced.code, replaced.stderr]).toEqual([0, '']);
-      expect(replaced.stdout).toContain('[OK] No multiple owners found.');
+      const replaced = await expectDone('fix', seed, '--yes', '--replace', '--search-multiple-owners');
+      expect(replaced).toContain('[OK] No multiple owners found.');
       expect(await get(live, `{${tags[differing]}}a`)).toBe('served');
       expect((await trib(['check', seed])).code).toBe(0);
 
@@ -97,7 +91,7 @@ describeOnRedis7('trib fix', (redis7) => {
     });
   if (runsSlowTests(redis7.engine))
     it('--big-keys skip leaves a misplaced big key; by default it moves to its owner', async () => {
-      live = await startCluster(3, redis7);
+      await using live = await startCluster(3, redis7);
       const seed = live.addresses[0] ?? '';
       const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
         string,
@@ -130,7 +124,7 @@ describeOnRedis7('trib fix', (redis7) => {
     });
 
   it('refuses while a master is down, except with --fix-with-unreachable-masters', async () => {
-    live = await startCluster(3, redis7);
+    await using live = await startCluster(3, redis7);
     const seed = live.addresses[0] ?? '';
     await live.kill(2);
     const refused = await trib(['fix', seed, '--yes']);
@@ -148,10 +142,9 @@ describeOnRedis7('trib fix', (redis7) => {
 
 describeOn(allEngines, (engine) => {
   it('trib fix repairs open, unassigned and conflicting slots', async () => {
-    live = await startCluster(3, { engine });
+    await using live = await startCluster(3, { engine });
     await breakSlots(live);
-    const fixed = await trib(['fix', live.addresses[0] ?? '', '--yes', '--replace']);
-    expect([fixed.code, fixed.stderr], fixed.stdout).toEqual([0, '']);
+    await expectDone('fix', live.addresses[0] ?? '', '--yes', '--replace');
     expect(await get(live, `{${tags[halfMoved]}}a`)).toBe('stays');
     expect(await get(live, `{${tags[halfMoved]}}b`)).toBe('goes');
     expect(await get(live, `{${tags[differing]}}a`)).toBe('served');

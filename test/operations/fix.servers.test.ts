@@ -1,18 +1,12 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { fixWithoutMaster, get, on, tags } from './fix.shared.ts';
 
-let live: LiveCluster | undefined;
-afterEach(async () => {
-  await live?.stop();
-  live = undefined;
-});
-
 describeOn(['redis-server', 'valkey-9'], (engine) => {
   it('trib fix promotes the replica of an unreachable master', async () => {
-    live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
+    await using live = await startCluster(6, { engine, replicas: 1, nodeTimeoutMs: 15_000 });
     const seed = live.addresses[0] ?? '';
     const key = `{${tags[16_000]}}`;
     await callOwner(live, 'SET', key, 'kept');

@@ -1,12 +1,12 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
@@ -44,8 +44,7 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await owner.text('GET', 'all:7')).toBe('precious');
     expect(await source.client.text('EXISTS', 'all:7')).toBe('1');
     expect(await keysThere()).toBe(keyCount);
-    const replaced = await trib(['import', first, ...from, ...more, '--replace', '--yes']);
-    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+    await expectDone('import', first, ...from, ...more, '--replace', '--yes');
     expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
     owner.close();
   });
@@ -63,9 +62,8 @@ describeOnRedis7('trib import', (redis7) => {
 
   it('--dry-run changes nothing', async () => {
     await load();
-    const dry = await trib(['import', first, ...from, '--dry-run']);
-    expect([dry.code, dry.stderr]).toEqual([0, '']);
-    expect(dry.stdout).toContain(`move ${keyCount} keys from ${from[1]} to 3 masters`);
+    const dry = await expectDone('import', first, ...from, '--dry-run');
+    expect(dry).toContain(`move ${keyCount} keys from ${from[1]} to 3 masters`);
     expect([await keysThere(), await source.client.text('DBSIZE')]).toEqual([0, String(keyCount)]);
   });
 
@@ -113,7 +111,7 @@ describeOnRedis7('trib import with passwords', (redis7) => {
   let live: LiveCluster;
   let state: string;
   beforeAll(async () => {
-    state = mkdtempSync(join(tmpdir(), 'trib-import-'));
+    state = tempDir();
     live = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000, password });
     source = await startStandalone(redis7.engine);
     await source.client.text('ACL', 'SETUSER', 'mover', 'on', `>${sourcePassword}`, '~*', '+@all');
@@ -122,7 +120,6 @@ describeOnRedis7('trib import with passwords', (redis7) => {
   afterAll(async () => {
     await source?.stop();
     await live?.stop();
-    rmSync(state, { recursive: true, force: true });
   });
   afterEach(() => source.client.text('FLUSHALL'));
 

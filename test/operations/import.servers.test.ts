@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
-import { redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
+import { expectDone, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7, describeSimulated, runsSlowTests } from '../helpers/servers/engines.ts';
 import {
   driftMs,
@@ -33,13 +33,12 @@ describeOnRedis7('trib import', (redis7) => {
       { env: { TERM: 'dumb' } },
     );
     await onMasters('FLUSHALL');
-    const ours = await trib(['import', first, ...from, '--yes']);
-    expect([ours.code, ours.stderr]).toEqual([0, '']);
-    expect(migrated(ours.stdout)).toHaveLength(keyCount);
-    expect(migrated(ours.stdout).filter(printable)).toEqual(migrated(theirs.stdout).filter(printable));
+    const ours = await expectDone('import', first, ...from, '--yes');
+    expect(migrated(ours)).toHaveLength(keyCount);
+    expect(migrated(ours).filter(printable)).toEqual(migrated(theirs.stdout).filter(printable));
     const frame = (text: string): string[] =>
       text.split('\n').filter((line) => /^(>>> Importing|\*\*\*)/.test(line));
-    expect(frame(ours.stdout)).toEqual(frame(theirs.stdout));
+    expect(frame(ours)).toEqual(frame(theirs.stdout));
     expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
     expect(await source.client.text('DBSIZE')).toBe('0');
   });
@@ -88,8 +87,7 @@ describeSimulated('an import that does not finish', (redis7) => {
     const words = ['import', first, ...from, ...more, '--yes', '--pipeline', '50'];
     await signalled(words, 'SIGKILL', someThere);
     expect(await keysThere()).toBeLessThan(count);
-    const resumed = await trib(['resume', first, '--yes', '--json']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    await expectDone('resume', first, '--yes', '--json');
     expect(await keysThere()).toBe(count);
     expect(await source.client.text('DBSIZE')).toBe(more.length > 0 ? String(count) : '0');
   });

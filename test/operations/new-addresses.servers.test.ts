@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { inspectDataset, loadDataset, makeDataset } from '../helpers/data/dataset.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { describeOn, runsSlowTests, serversAnd, type TestEngine } from '../helpers/servers/engines.ts';
 import { type Servers, startServers } from '../helpers/servers/servers.ts';
 
@@ -31,15 +31,7 @@ describe('A cluster restarted at new addresses', () => {
         directives,
         nodeTimeoutMs: 3000,
       });
-      const created = await trib([
-        'create',
-        ...live.addresses,
-        '--replicas',
-        String(replicas),
-        '--yes',
-        '--wait',
-      ]);
-      expect([created.code, created.stderr]).toEqual([0, '']);
+      await expectDone('create', ...live.addresses, '--replicas', String(replicas), '--yes', '--wait');
       const ports = live.nodes.map(({ port }) => port);
       const dataset = makeDataset(300, 7, Date.now());
       await loadDataset(ports[0] ?? 0, dataset);
@@ -58,8 +50,7 @@ describe('A cluster restarted at new addresses', () => {
 
       // As several arguments or as one.
       const words = engine === 'bundled' ? [addresses.join(',')] : addresses;
-      const fixed = await trib(['fix', ...words, '--yes']);
-      expect([fixed.code, fixed.stderr], fixed.stdout).toEqual([0, '']);
+      await expectDone('fix', ...words, '--yes');
       const checked = await trib(['check', first, '--json']);
       expect(checked.code, checked.stdout).toBe(0);
       expect(JSON.parse(checked.stdout).nodes).toHaveLength(addresses.length);

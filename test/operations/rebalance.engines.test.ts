@@ -3,7 +3,7 @@ import { fillSlots } from '../../bench/clusters.ts';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNoErrors, expectNothingLost, expectUndisturbed } from '../helpers/data/intact.ts';
-import { redisCli, trib } from '../helpers/programs/run.ts';
+import { expectDone, redisCli, trib } from '../helpers/programs/run.ts';
 import {
   type LiveCluster,
   slotCountsOf,
@@ -39,11 +39,8 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
     };
 
     it('does nothing in a balanced cluster and prints the line of redis-cli', async () => {
-      const even = await trib(['rebalance', first]);
-      expect([even.code, even.stderr]).toEqual([0, '']);
-      expect(even.stdout).toContain(
-        '\n*** No rebalancing needed! All nodes are within the 2.00% threshold.\n',
-      );
+      const even = await expectDone('rebalance', first);
+      expect(even).toContain('\n*** No rebalancing needed! All nodes are within the 2.00% threshold.\n');
       const data = JSON.parse((await trib(['rebalance', first, '--json'])).stdout);
       expect(data).toMatchObject({ ok: true, operation: 'rebalance', outcome: 'done', slots: 0, keys: 0 });
     });
@@ -74,9 +71,8 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const [a, b, c] = [live.idOf(0), `:${live.ports[1]}`, live.idOf(2).slice(0, 12)];
       const words = ['--weight', `${a}=2,${b}=0.5`, '--weight', `${c}=0`, `${live.idOf(3)}=1.5`];
       const copies = await countCopies(live);
-      const done = await trib(['rebalance', first, ...words, '--json']);
-      expect([done.code, done.stderr]).toEqual([0, '']);
-      await copies.expect(0, done.stdout);
+      const done = await expectDone('rebalance', first, ...words, '--json');
+      await copies.expect(0, done);
       // 16384 slots for a total weight of 6.
       const exact = [5461.33, 1365.33, 0, 4096, 2730.67, 2730.67];
       const off = (await slotCountsOf(live)).map((count, index) => Math.abs(count - (exact[index] ?? 0)));
@@ -101,8 +97,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const firstSlot = Number(slots.split('-')[0]);
       await fillSlots(live.ports[0] ?? 0, { firstSlot, slots: 400, keysEach: 10, bytesEach: 100 });
       const before = (await textsOf(live, 'DBSIZE')).map(Number);
-      const done = await trib(['rebalance', first, '--by', 'keys', '--threshold', '5']);
-      expect([done.code, done.stderr]).toEqual([0, '']);
+      await expectDone('rebalance', first, '--by', 'keys', '--threshold', '5');
       const after = (await textsOf(live, 'DBSIZE')).map(Number);
       const all = after.reduce((sum, keys) => sum + keys, 0);
       expect(all).toBe(before.reduce((sum, keys) => sum + keys, 0));
@@ -139,10 +134,9 @@ describeOnRedis7('trib rebalance without changes', (redis7) => {
 
   it('--simulate changes nothing', async () => {
     const before = await slotCountsOf(live);
-    const dry = await trib(['rebalance', first, '--weight', `${live.idOf(2)}=3`, '--simulate']);
-    expect([dry.code, dry.stderr]).toEqual([0, '']);
-    expect(dry.stdout).toMatch(/^Moving \d+ slots from \S+ to \S+\n#+$/m);
-    expect(dry.stdout).toContain('Nothing was changed: this was a dry run.');
+    const dry = await expectDone('rebalance', first, '--weight', `${live.idOf(2)}=3`, '--simulate');
+    expect(dry).toMatch(/^Moving \d+ slots from \S+ to \S+\n#+$/m);
+    expect(dry).toContain('Nothing was changed: this was a dry run.');
     expect(await slotCountsOf(live)).toEqual(before);
   });
 

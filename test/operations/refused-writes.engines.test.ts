@@ -1,17 +1,11 @@
 import { rm } from 'node:fs/promises';
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import type { Finding } from '../../src/cluster/finding.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { trib } from '../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-
-let live: LiveCluster | undefined;
-afterEach(async () => {
-  await live?.stop();
-  live = undefined;
-});
 
 /** What the server says about a write; SETRANGE of nothing leaves no key. */
 async function refusalOf(connection: RawConnection): Promise<string> {
@@ -21,7 +15,7 @@ async function refusalOf(connection: RawConnection): Promise<string> {
 
 describeOn(allEngines, (engine) => {
   it('check reports a master that refuses writes, with the reason', async () => {
-    live = await startCluster(3, { engine, processes: true });
+    await using live = await startCluster(3, { engine, processes: true });
     const [seed = ''] = live.addresses;
     // The owner of "key" (slot 12539) is the third master.
     const third = await RawConnection.open(live.ports[2] ?? 0);

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
+import { expectDone, type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7, describeSimulated } from '../helpers/servers/engines.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
 
@@ -28,8 +28,7 @@ describeOnRedis7('trib reshard', (redis7) => {
     for (let round = 0; round < 4; round++) {
       const ends = ['--cluster-from', from, '--cluster-to', to, '--cluster-slots', '50', '--cluster-yes'];
       expect((await redisCli(['--cluster', 'reshard', first, ...ends])).code).toBe(0);
-      const back = await trib([...reshard(to, from, 50), '--yes']);
-      expect([back.code, back.stderr]).toEqual([0, '']);
+      await expectDone(...reshard(to, from, 50), '--yes');
     }
     await expectAllWell();
   });
@@ -74,8 +73,7 @@ describeSimulated('an interrupted reshard', (redis7) => {
     expect(killed.code).toBe(null);
     expect((await countsOf())[0]).toBeLessThan(before + slots);
     expect(await readFile(file, 'utf8')).toContain('"format": "trib-plan"');
-    const applied = await trib(['apply', file, '--yes']);
-    expect([applied.code, applied.stderr]).toEqual([0, '']);
+    await expectDone('apply', file, '--yes');
     expect((await countsOf())[0]).toBe(before + slots);
     await expectAllWell();
     const again = await trib(['apply', file, '--yes']);
@@ -95,9 +93,8 @@ describeSimulated('an interrupted reshard', (redis7) => {
   it('trib resume finishes the plan after kill -9', async () => {
     const before = await countsOf();
     await interrupted(move(2, 3), 'SIGKILL');
-    const rest = await trib(['resume', first, '--yes', '--json']);
-    expect([rest.code, rest.stderr]).toEqual([0, '']);
-    expect(JSON.parse(rest.stdout)).toMatchObject({ ok: true, operation: 'reshard', outcome: 'done' });
+    const rest = await expectDone('resume', first, '--yes', '--json');
+    expect(JSON.parse(rest)).toMatchObject({ ok: true, operation: 'reshard', outcome: 'done' });
     expect((await countsOf())[3]).toBe((before[3] ?? 0) + slots);
     await expectAllWell();
   });

@@ -18,10 +18,7 @@ import {
   run,
   seed,
   start,
-  useSetUp,
 } from './restart.shared.ts';
-
-useSetUp();
 
 describe('trib restart with faults', () => {
   it('stops at a node that does not return, and does not restart it again', async () => {

@@ -1,5 +1,5 @@
 /** What the tests of restart.*test.ts share. */
-import { afterEach, expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { type Plan, type RestartOptions, restart, type TribEvent } from '../../src/index.ts';
 import type { TestNode } from '../../src/testing/index.ts';
 import {
@@ -16,6 +16,7 @@ export let plan: Plan;
 /** One shard with one key; node 0 is its master. */
 export async function start(replicas: number, options: Partial<LiveClusterOptions> = {}): Promise<void> {
   live = await startCluster(1 + replicas, { engine: 'bundled', replicas, ...options });
+  onTestFinished(live.stop);
   seed = nodeAt(0).address;
   await nodeAt(0).call('SET', 'key', 'value');
 }
@@ -39,8 +40,4 @@ export const run = (options: Partial<RestartOptions>): Promise<void> =>
 export async function expectRestored(): Promise<void> {
   expect(await roleOf(nodeAt(0))).toBe('master');
   expect(await textsOf(live, 'DBSIZE')).toEqual(live.nodes.map(() => '1'));
-}
-
-export function useSetUp(): void {
-  afterEach(() => live?.stop());
 }

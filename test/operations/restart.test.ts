@@ -22,10 +22,7 @@ import {
   run,
   seed,
   start,
-  useSetUp,
 } from './restart.shared.ts';
-
-useSetUp();
 
 describe('trib restart', () => {
   it('restarts each node once and as a replica, although trib is killed while the command runs', async () => {

@@ -5,7 +5,7 @@ import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { startCluster, textAt } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -30,8 +30,7 @@ describeOnRedis7('trib restore', (redis7) => {
   useSetUp(redis7);
 
   it('restores keys of all types and functions from a single RDB file', async () => {
-    const restored = await trib(['restore', dump, first, '--yes']);
-    expect([restored.code, restored.stderr]).toEqual([0, '']);
+    const restored = await expectDone('restore', dump, first, '--yes');
     expect(compareCopies(expected, await copiesOn(masters))).toEqual([]);
     expect((await onMasters('FCALL', 'answer', '0')).join()).toBe(masters.map(() => '42').join());
     const owners = await ownerPorts(masters[0] ?? 0);
@@ -39,7 +38,7 @@ describeOnRedis7('trib restore', (redis7) => {
       const own = await copiesOn([port]);
       expect([...own.keys()].every((key) => owners[keySlot(key)] === port)).toBe(true);
     }
-    const text = live.normalise(restored.stdout).replaceAll(/[\d.]+ [kM]B/g, '<size>');
+    const text = live.normalise(restored).replaceAll(/[\d.]+ [kM]B/g, '<size>');
     await expect(text).toMatchFileSnapshot('../transcripts/restore.txt');
 
     // Restore again: all keys are identical, although hash tables have another order.
@@ -53,18 +52,14 @@ describeOnRedis7('trib restore', (redis7) => {
   it('restores a backup into a cluster with other shards', async () => {
     expect((await trib(['restore', dump, first, '--yes'])).code).toBe(0);
     expect((await trib(['backup', first, join(dir, 'b')])).code).toBe(0);
-    const other = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000 });
-    try {
-      const restored = await trib(['restore', join(dir, 'b'), other.addresses[0] ?? '', '--yes', '--json']);
-      expect(JSON.parse(restored.stdout)).toMatchObject({
-        ok: true,
-        operation: 'restore',
-        keys: { written: expected.size, already: 0, differing: [] },
-      });
-      expect(compareCopies(expected, await copiesOn(other.ports))).toEqual([]);
-    } finally {
-      await other.stop();
-    }
+    await using other = await startCluster(3, { ...redis7, nodeTimeoutMs: 3000 });
+    const restored = await trib(['restore', join(dir, 'b'), other.addresses[0] ?? '', '--yes', '--json']);
+    expect(JSON.parse(restored.stdout)).toMatchObject({
+      ok: true,
+      operation: 'restore',
+      keys: { written: expected.size, already: 0, differing: [] },
+    });
+    expect(compareCopies(expected, await copiesOn(other.ports))).toEqual([]);
   });
 
   it('keeps access frequencies and skips expired keys', async () => {
@@ -122,11 +117,10 @@ describeOnRedis7('trib restore', (redis7) => {
     ['a folder', ''],
     ['one file', 'dump.rdb'],
   ])('--dry-run verifies %s and writes nothing', async (_, name) => {
-    const dry = await trib(['restore', join(dump, name), first, '--dry-run']);
-    expect([dry.code, dry.stderr]).toEqual([0, '']);
-    expect(dry.stdout).toContain(`dump.rdb is valid: ${expected.size} keys, 1 function library`);
-    expect(dry.stdout).toContain(`restore ${expected.size} keys of 1 file to 5 masters`);
-    expect(dry.stdout).toContain('Nothing was changed');
+    const dry = await expectDone('restore', join(dump, name), first, '--dry-run');
+    expect(dry).toContain(`dump.rdb is valid: ${expected.size} keys, 1 function library`);
+    expect(dry).toContain(`restore ${expected.size} keys of 1 file to 5 masters`);
+    expect(dry).toContain('Nothing was changed');
     expect(await keysThere()).toBe(0);
   });
 

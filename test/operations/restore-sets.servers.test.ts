@@ -1,4 +1,5 @@
 /** What restore and verify make of files that are not one whole backup, of rejected values and of another clock. */
+
 import {
   appendFileSync,
   cpSync,
@@ -8,7 +9,6 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { TribEvent } from '../../src/context/events.ts';
@@ -19,19 +19,17 @@ import { type VerifyOptions, verify } from '../../src/operations/verify/run.ts';
 import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 let cluster: TestCluster;
 let work: string;
 let dir: string;
 beforeAll(async () => {
-  work = mkdtempSync(join(tmpdir(), 'trib-sets-'));
+  work = tempDir();
   cluster = await startCluster({ masters: 2 });
 });
-afterAll(async () => {
-  await cluster.stop();
-  rmSync(work, { recursive: true, force: true });
-});
+afterAll(() => cluster.stop());
 beforeEach(async () => {
   dir = mkdtempSync(join(work, 'd'));
   await cluster.flush();

@@ -1,11 +1,12 @@
 /** What the tests of restore-sources.*test.ts share. */
-import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { cpSync, mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
 import type { TribError } from '../../src/core/errors.ts';
 import { restore } from '../../src/operations/restore/run.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
@@ -59,12 +60,9 @@ export async function dataFoldersOf(engine: TestEngine): Promise<{ rewritten: st
 
 export function useSetUp(): void {
   beforeAll(async () => {
-    work = mkdtempSync(join(tmpdir(), 'trib sources-'));
+    work = tempDir();
     cluster = await startCluster({ masters: 1 });
   });
-  afterAll(async () => {
-    await cluster.stop();
-    rmSync(work, { recursive: true, force: true });
-  });
+  afterAll(() => cluster.stop());
   beforeEach(() => cluster.flush());
 }

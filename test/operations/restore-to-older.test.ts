@@ -1,9 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type RestoreOptions, restore } from '../../src/operations/restore/run.ts';
 import { recordedFile } from '../fixtures/rdb/files.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { files } from '../protocol/rdb/recorded.ts';
 
@@ -56,14 +56,11 @@ describe('A restore to servers before Redis 5.0', () => {
   let dir = '';
   let master: OldMaster;
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-older-'));
+    dir = tempDir();
     master = new OldMaster('4.0.14');
     await master.start();
   });
-  afterEach(async () => {
-    await master.stop();
-    rmSync(dir, { recursive: true, force: true });
-  });
+  afterEach(() => master.stop());
 
   it('uses no option that they do not support, and the remaining time to live by their clock', async () => {
     // With idle times, and one key that expires in 2100.

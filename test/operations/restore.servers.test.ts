@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
+import { expectDone, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
 import { describeOnRedis7, runsSlowTests, type TestEngine } from '../helpers/servers/engines.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { dir, first, keysThere, live, saveTo, useSetUp } from './restore.shared.ts';
@@ -40,9 +40,8 @@ describeOnRedis7('trib restore', (redis7) => {
       await makeDump(redis7.engine, join(dir, 'dump.rdb'), 150_000, 50);
       await signalled(['restore', dir, first, '--yes'], 'SIGKILL', someThere);
       expect(await keysThere()).toBeLessThan(150_000);
-      const resumed = await trib(['resume', first, '--yes', '--json']);
-      expect([resumed.code, resumed.stderr]).toEqual([0, '']);
-      const { keys } = JSON.parse(resumed.stdout);
+      const resumed = await expectDone('resume', first, '--yes', '--json');
+      const { keys } = JSON.parse(resumed);
       expect(keys.already).toBeGreaterThan(1000);
       expect(keys.already + keys.written).toBe(150_000);
       expect(await keysThere()).toBe(150_000);
@@ -51,11 +50,7 @@ describeOnRedis7('trib restore', (redis7) => {
 
 /** Creates an RDB file. */
 async function makeDump(engine: TestEngine, file: string, keys: number, valueBytes: number): Promise<void> {
-  const node = await startStandalone(engine);
-  try {
-    await node.client.text('DEBUG', 'POPULATE', keys, 'key', valueBytes);
-    await saveTo(node, file);
-  } finally {
-    await node.stop();
-  }
+  await using node = await startStandalone(engine);
+  await node.client.text('DEBUG', 'POPULATE', keys, 'key', valueBytes);
+  await saveTo(node, file);
 }

@@ -1,10 +1,11 @@
 /** What the tests of restore-backups.servers.test.ts and restore.servers.test.ts share. */
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { cpSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
 import { loadAllTypes } from '../helpers/data/all-types.ts';
 import { copiesOn } from '../helpers/data/copies.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { countKeys, type LiveCluster, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
@@ -32,7 +33,7 @@ export async function saveTo({ client }: Standalone, file: string): Promise<void
 
 export function useSetUp(redis7: Redis7): void {
   beforeAll(async () => {
-    work = mkdtempSync(join(tmpdir(), 'trib-restore-'));
+    work = tempDir();
     dump = join(work, 'dump');
     mkdirSync(dump);
     live = await startCluster(5, {
@@ -51,7 +52,6 @@ export function useSetUp(redis7: Redis7): void {
   afterAll(async () => {
     await source?.stop();
     await live?.stop();
-    rmSync(work, { recursive: true, force: true });
   });
   beforeEach(() => {
     dir = mkdtempSync(join(work, 'case-'));

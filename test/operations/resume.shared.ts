@@ -1,9 +1,10 @@
 /** What the tests of resume.*test.ts share. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
 import { fillSlots } from '../helpers/data/filled-slots.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type Ran, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotCountsOf, startCluster } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
@@ -33,7 +34,6 @@ export function useSetUp(redis7: Redis7): void {
   });
   afterAll(() => live?.stop());
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-resume-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 }

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTraffic } from '../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
 import { expectNothingLost } from '../helpers/data/intact.ts';
-import { redisCli, signalled, trib } from '../helpers/programs/run.ts';
+import { expectDone, redisCli, signalled, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, slotsOf, startAlone } from '../helpers/servers/clusters.ts';
 import { countCopies } from '../helpers/servers/copies.ts';
 import { describeOnRedis7, inTier, needs } from '../helpers/servers/engines.ts';
@@ -70,9 +70,8 @@ describeOnRedis7('trib create, diff and apply with a topology file', (redis7) =>
   });
 
   it('create creates the cluster, and changes nothing the second time', async () => {
-    const made = await trib(['create', zoned, '--yes', '--wait']);
-    expect([made.code, made.stderr]).toEqual([0, '']);
-    await expect(said(made.stdout)).toMatchFileSnapshot('../transcripts/create-from-file.txt');
+    const made = await expectDone('create', zoned, '--yes', '--wait');
+    await expect(said(made)).toMatchFileSnapshot('../transcripts/create-from-file.txt');
     if (redis7.engine === 'redis-server')
       expect((await redisCli(['--cluster', 'check', live.addresses[0] ?? ''])).code).toBe(0);
     for (const words of [
@@ -210,26 +209,21 @@ describe.each(inTier(['redis-server', 'bundled'] as const))(
   'clusters of one or two masters on %s',
   (engine) => {
     it('need --allow-few-masters', needs(engine), async () => {
-      const live = await startAlone(3, { engine, nodeTimeoutMs: 1000 });
-      try {
-        const file = await fileOf(
-          live,
-          'one.yaml',
-          'nodes:\n  - { address: n1, weight: 1 }\n  - { address: n2, weight: 3 }\n',
-        );
-        const refused = await trib(['create', file, '--yes']);
-        expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('--allow-few-masters')]);
-        const made = await trib(['create', file, '--yes', '--wait', '--allow-few-masters']);
-        expect([made.code, made.stderr]).toEqual([0, '']);
-        expect([await slotsOf(live, 0), await slotsOf(live, 1)]).toEqual(['0-4095', '4096-16383']);
-        expect((await trib(['diff', file])).code).toBe(0);
-        const alone = ['create', live.addresses[2] ?? '', '--yes', '--wait'];
-        expect((await trib(alone)).code).toBe(2);
-        const single = await trib([...alone, '--allow-few-masters']);
-        expect([single.code, single.stderr, await slotsOf(live, 2)]).toEqual([0, '', '0-16383']);
-      } finally {
-        await live.stop();
-      }
+      await using live = await startAlone(3, { engine, nodeTimeoutMs: 1000 });
+      const file = await fileOf(
+        live,
+        'one.yaml',
+        'nodes:\n  - { address: n1, weight: 1 }\n  - { address: n2, weight: 3 }\n',
+      );
+      const refused = await trib(['create', file, '--yes']);
+      expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('--allow-few-masters')]);
+      await expectDone('create', file, '--yes', '--wait', '--allow-few-masters');
+      expect([await slotsOf(live, 0), await slotsOf(live, 1)]).toEqual(['0-4095', '4096-16383']);
+      expect((await trib(['diff', file])).code).toBe(0);
+      const alone = ['create', live.addresses[2] ?? '', '--yes', '--wait'];
+      expect((await trib(alone)).code).toBe(2);
+      const single = await trib([...alone, '--allow-few-masters']);
+      expect([single.code, single.stderr, await slotsOf(live, 2)]).toEqual([0, '', '0-16383']);
     });
   },
 );

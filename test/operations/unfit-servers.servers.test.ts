@@ -1,18 +1,12 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { trib } from '../helpers/programs/run.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../helpers/servers/servers.ts';
+import { startServers, until } from '../helpers/servers/servers.ts';
 import { textAt } from './unfit-servers.shared.ts';
-
-let servers: Servers | undefined;
-afterEach(async () => {
-  await servers?.stop();
-  servers = undefined;
-});
 
 describeOn(['valkey-8', 'valkey-9'], (engine) => {
   it('create and add-node refuse Valkey with Redis 8, and check reports it', async () => {
-    servers = await startServers(['redis-8', 'redis-8', 'redis-8', engine]);
+    await using servers = await startServers(['redis-8', 'redis-8', 'redis-8', engine]);
     const [a = '', b = '', c = '', valkey = ''] = servers.addresses;
     const mixed = await trib(['create', a, b, valkey, '--yes']);
     expect([mixed.code, mixed.stderr]).toEqual([

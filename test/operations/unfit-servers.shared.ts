@@ -2,10 +2,6 @@
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 
 export async function textAt(address: string, ...words: string[]): Promise<string> {
-  const connection = await RawConnection.open(Number(address.split(':')[1]));
-  try {
-    return await connection.text(...words);
-  } finally {
-    connection.close();
-  }
+  using connection = await RawConnection.open(Number(address.split(':')[1]));
+  return await connection.text(...words);
 }

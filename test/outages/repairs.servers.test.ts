@@ -1,5 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import {
@@ -18,7 +17,8 @@ import {
   type TestCluster,
   type TestNode,
 } from '../../src/testing/index.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { expectDone, trib } from '../helpers/programs/run.ts';
 import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -87,8 +87,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     await killAll(cluster, cluster.masters);
     const { stdout } = await trib(['check', replica.address]);
     expect(stdout.split('\n')[0]).toBe('The cluster is down: every node refuses clients.');
-    const fixed = await trib([...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes']);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    await expectDone(...(/^ +trib (.*)$/m.exec(stdout)?.[1] ?? '').split(' '), '--yes');
     const late = await trib(['failover', replica.address, replica.address, '--takeover']);
     expect([late.code, late.stdout]).toEqual([0, expect.stringContaining('promoted already')]);
     expect(await served(cluster)).toEqual(keys);
@@ -136,8 +135,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
 
   it('backup of a master that has lost data needs --partial', async () => {
     const { master, replica, other } = await filled({ replicas: 1, ...on(engine) });
-    const work = mkdtempSync(join(tmpdir(), 'trib-lost-'));
-    onTestFinished(() => rmSync(work, { recursive: true, force: true }));
+    const work = tempDir();
     await detach(replica);
     await master.restart({ data: false });
     await untilFound([other], 'has lost data');

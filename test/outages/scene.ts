@@ -1,7 +1,6 @@
 /** A cluster with keys, and the faults that the search for outages combines. */
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../src/testing/index.ts';
-import { watchPackets } from '../helpers/faults/packets.ts';
 import { type Ran, trib } from '../helpers/programs/run.ts';
 import type { World } from '../sim/world/world.ts';
 
@@ -47,7 +46,7 @@ export class Scene {
     if (failing === undefined) return trib(words);
     const healthy = this.running.filter((node) => !this.loading.has(node));
     const command = new RegExp(`\n${failing.replace(' ', '\\s+\\S+\\s+')}\r`);
-    const stop = watchPackets(this.world, (_, packet) => {
+    const stop = this.world.network.watch((_, packet) => {
       const text = packet.latin1Slice();
       if (this.failingCommand === undefined || !command.test(text) || text.includes('trib-probe')) return;
       this.failingCommand = undefined;

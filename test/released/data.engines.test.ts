@@ -17,24 +17,16 @@ describe('files from version 0.1.0', () => {
   for (const engine of inTier(['bundled', 'redis-server']))
     it(`${engine} loads an RDB file with several databases`, needs(engine), async () => {
       cpSync(join(released, 'dump.rdb'), join(dir, 'dump.rdb'));
-      const server = await startStandalone(engine, ['--dir', dir]);
-      try {
-        expect(await digest(server.port)).toBe(clusterData);
-        expect(await digest('--db', 3, server.port)).toBe(databaseThree);
-      } finally {
-        await server.stop();
-      }
+      await using server = await startStandalone(engine, ['--dir', dir]);
+      expect(await digest(server.port)).toBe(clusterData);
+      expect(await digest('--db', 3, server.port)).toBe(databaseThree);
     });
 
   describeOn(['bundled', 'redis-server'], (engine) => {
     it('restore loads a backup', async () => {
-      const live = await startCluster(3, { engine });
-      try {
-        await expectDone(['restore', join(released, 'backup'), live.addresses[0] ?? '', '--yes']);
-        expect(await digest(...live.ports)).toBe(clusterData);
-      } finally {
-        await live.stop();
-      }
+      await using live = await startCluster(3, { engine });
+      await expectDone(['restore', join(released, 'backup'), live.addresses[0] ?? '', '--yes']);
+      expect(await digest(...live.ports)).toBe(clusterData);
     });
   });
 });

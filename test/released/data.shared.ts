@@ -1,10 +1,11 @@
 /** What the tests of data.*test.ts share. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { cpSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect } from 'vitest';
+import { beforeEach, expect } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type Ran, run, trib } from '../helpers/programs/run.ts';
 
 // Version 0.1.0 wrote these files with ports from 15400, commit df28756 with ports from 15500 (15520 and 35520 for
@@ -66,8 +67,7 @@ export async function digest(...words: (string | number)[]): Promise<string> {
 
 export function useSetUp(): void {
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-released-'));
+    dir = tempDir();
     ports = await freePorts(nodeCount + 3, systemRandom);
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 }

@@ -50,12 +50,8 @@ describe('files from commit df28756', () => {
   });
 
   it('restore loads a backup', async () => {
-    const live = await startCluster(3, { engine: 'bundled' });
-    try {
-      await expectDone(['restore', join(released, 'df28756/backup'), live.addresses[0] ?? '', '--yes']);
-      await expectFourKeys(live.ports[0]);
-    } finally {
-      await live.stop();
-    }
+    await using live = await startCluster(3, { engine: 'bundled' });
+    await expectDone(['restore', join(released, 'df28756/backup'), live.addresses[0] ?? '', '--yes']);
+    await expectFourKeys(live.ports[0]);
   });
 });

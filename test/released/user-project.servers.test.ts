@@ -1,9 +1,9 @@
 /** Installs trib in a new project and uses it there with each test runner. */
 
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { outputOf, type RunOptions } from '../helpers/programs/run.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -67,9 +67,8 @@ const sources = [
 it.skipIf(skipsGit)(
   `the line of the README installs trib globally ${sources[1]?.title}`,
   { timeout: installTimeoutMs },
-  async ({ onTestFinished }) => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-global-'));
-    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  async () => {
+    const dir = tempDir();
     const env = { npm_config_prefix: dir, NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '' };
     await run('sh', ['-c', `npm install --global "$(npm pack --silent ${await commit(dir)})"`], {
       cwd: dir,
@@ -81,7 +80,7 @@ it.skipIf(skipsGit)(
 
 for (const { title, create, skips } of sources)
   describe.skipIf(skips)(`a project that installed trib ${title}`, () => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-project-'));
+    const dir = tempDir();
     const project = join(dir, 'project');
 
     beforeAll(async () => {
@@ -92,7 +91,6 @@ for (const { title, create, skips } of sources)
         env: { NODE_EXTRA_CA_CERTS: process.env['TRIB_NPM_CA_CERTS'] ?? '' },
       });
     }, installTimeoutMs);
-    afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
     it.each(uses)('runs %s', async (_title, program, args) => {
       const files = program === 'tsc' ? ['types.ts', 'vitest.spec.ts'] : [];

@@ -101,36 +101,32 @@ describe('With a simulated cluster', () => {
   simulated();
 
   it('An interrupted operation restores cluster-replica-no-failover', async () => {
-    const live = await startCluster(6, { engine: 'bundled', version: 'redis-7.0', replicas: 1 });
-    try {
-      await loadDataset(live.ports[0] ?? 0, makeDataset(3000, 20_261_220, Date.now()));
-      const settings = (): Promise<string[]> => textsOf(live, 'CONFIG', 'GET', setting);
-      const interruption = new AbortController();
-      const seen: string[] = [];
-      const operation = reshard({
-        seeds: [{ host: '127.0.0.1', port: live.ports[0] ?? 0 }],
-        signal: interruption.signal,
-        request: ({ nodes }) => {
-          const [target, source] = nodes.filter(({ role }) => role === 'master');
-          return {
-            slots: source?.slotCount ?? 0,
-            targetId: target?.id ?? '',
-            sourceIds: [source?.id ?? ''],
-            options: { ...defaultMoveOptions, keysPerSecond: 5000 },
-          };
-        },
-      });
-      for await (const event of operation) {
-        if (event.type === 'step-finished' && event.step.kind === 'replica-failover' && seen.length === 0) {
-          seen.push(...(await settings()));
-          interruption.abort();
-        }
-        if (event.type === 'finished') expect(event.outcome).toBe('interrupted');
+    await using live = await startCluster(6, { engine: 'bundled', version: 'redis-7.0', replicas: 1 });
+    await loadDataset(live.ports[0] ?? 0, makeDataset(3000, 20_261_220, Date.now()));
+    const settings = (): Promise<string[]> => textsOf(live, 'CONFIG', 'GET', setting);
+    const interruption = new AbortController();
+    const seen: string[] = [];
+    const operation = reshard({
+      seeds: [{ host: '127.0.0.1', port: live.ports[0] ?? 0 }],
+      signal: interruption.signal,
+      request: ({ nodes }) => {
+        const [target, source] = nodes.filter(({ role }) => role === 'master');
+        return {
+          slots: source?.slotCount ?? 0,
+          targetId: target?.id ?? '',
+          sourceIds: [source?.id ?? ''],
+          options: { ...defaultMoveOptions, keysPerSecond: 5000 },
+        };
+      },
+    });
+    for await (const event of operation) {
+      if (event.type === 'step-finished' && event.step.kind === 'replica-failover' && seen.length === 0) {
+        seen.push(...(await settings()));
+        interruption.abort();
       }
-      expect(seen.filter((text) => text.endsWith('yes'))).toHaveLength(2);
-      expect((await settings()).filter((text) => text.endsWith('yes'))).toEqual([]);
-    } finally {
-      await live.stop();
+      if (event.type === 'finished') expect(event.outcome).toBe('interrupted');
     }
+    expect(seen.filter((text) => text.endsWith('yes'))).toHaveLength(2);
+    expect((await settings()).filter((text) => text.endsWith('yes'))).toEqual([]);
   });
 });

@@ -9,19 +9,14 @@ simulated();
 
 describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
   it('the new master of replace-node serves again at once after a slot had no owner for a moment', async () => {
-    const live = await startCluster(3, { spares: 1, engine, nodeTimeoutMs: 5000 });
-    const connection = await RawConnection.open(live.ports[3] ?? 0);
-    try {
-      const [old = '', seed = '', , newcomer = ''] = live.addresses;
-      const { code, stderr } = await trib(['replace-node', seed, old, newcomer, '--yes']);
-      expect([code, stderr]).toEqual([0, '']);
-      await connection.text('CLUSTER', 'DELSLOTS', 0);
-      expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_state:fail');
-      await connection.text('CLUSTER', 'ADDSLOTS', 0);
-      expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_state:ok');
-    } finally {
-      connection.close();
-      await live.stop();
-    }
+    await using live = await startCluster(3, { spares: 1, engine, nodeTimeoutMs: 5000 });
+    using connection = await RawConnection.open(live.ports[3] ?? 0);
+    const [old = '', seed = '', , newcomer = ''] = live.addresses;
+    const { code, stderr } = await trib(['replace-node', seed, old, newcomer, '--yes']);
+    expect([code, stderr]).toEqual([0, '']);
+    await connection.text('CLUSTER', 'DELSLOTS', 0);
+    expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_state:fail');
+    await connection.text('CLUSTER', 'ADDSLOTS', 0);
+    expect(await connection.text('CLUSTER', 'INFO')).toContain('cluster_state:ok');
   });
 });

@@ -42,13 +42,9 @@ it('an import is refused while a sync runs', async () => {
 });
 
 it('an import warns of a sync from its source to another cluster', async () => {
-  const other = await startCluster(3, { engine: 'bundled' });
-  try {
-    await trib([...words('sync').with(1, other.addresses[0] ?? ''), '--once']);
-    expect((await trib([...words('import'), '--dry-run'])).stdout).toContain(
-      'has synced that source to another cluster',
-    );
-  } finally {
-    await other.stop();
-  }
+  await using other = await startCluster(3, { engine: 'bundled' });
+  await trib([...words('sync').with(1, other.addresses[0] ?? ''), '--once']);
+  expect((await trib([...words('import'), '--dry-run'])).stdout).toContain(
+    'has synced that source to another cluster',
+  );
 });

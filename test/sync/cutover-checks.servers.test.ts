@@ -1,12 +1,12 @@
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/node/node.ts';
 import { SourceLock } from '../../src/steps/sync-keys/lock.ts';
 import { startCluster, startSentinel, startServer, type TestNode } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { listen } from '../helpers/fakes/listen.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -88,8 +88,7 @@ describe('the preflight of a cutover', () => {
 
 describe('--release', () => {
   it('rewrites a configuration file only if it may have the lock', async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-release-'));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const dir = tempDir();
     const file = join(dir, 'redis.conf');
     const text = `dir ${dir}\nsave ""\nrepl-diskless-sync-delay 0\n`;
     const withServer = async (
@@ -168,17 +167,15 @@ it('refuses at once a source that is too old to follow, or a node without a clus
   await using scene = new Scene(server, [server], await clusterOn('bundled', { masters: 1, spares: 1 }));
   await expect(scene.sync({ source: scene.target.spares })).rejects.toThrow('belongs to no cluster');
   // Shows the INFO of Redis 3, with the same length.
-  const old = createServer((client) => {
+  await using old = await listen((client) => {
     const upstream = connect(server.port, '127.0.0.1').on('error', () => client.destroy());
-    client.on('error', () => upstream.destroy()).pipe(upstream);
+    client.on('close', () => upstream.destroy()).pipe(upstream);
     upstream.on('data', (chunk: Buffer) => {
       const text = chunk.toString('latin1').replace(/redis_version:\d/g, 'redis_version:3');
       client.write(text.replaceAll('master_replid', 'unknown_field'), 'latin1');
     });
-  }).listen(0, '127.0.0.1');
-  onTestFinished(() => void old.close());
-  await once(old, 'listening');
-  const source = [{ host: '127.0.0.1', port: (old.address() as AddressInfo).port }];
+  });
+  const source = [{ host: '127.0.0.1', port: old.port }];
   await expect(scene.sync({ source, until: 'stopped' })).rejects.toThrow('that needs Redis 4.0');
   await scene.fill(3);
   expect(await scene.sync({ source })).toMatchObject({ written: 3 });

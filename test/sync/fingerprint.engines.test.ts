@@ -21,7 +21,7 @@ const otherEncodings = ['hash-max-listpack-entries', 'zset-max-listpack-entries'
 
 describeOn(['bundled', 'redis-8.8', 'valkey-9'], (engine) => {
   it('tells values apart, but not their encodings, and knows when fields expire', async () => {
-    const server = await startStandalone(engine, []);
+    await using server = await startStandalone(engine, []);
     using client = new Client([server]);
     const after = async (line: string, isNew = true): Promise<Fingerprint> => {
       if (isNew) await client.call('DEL', 'k');
@@ -33,20 +33,16 @@ describeOn(['bundled', 'redis-8.8', 'valkey-9'], (engine) => {
       for (const line of values) all.push((await after(line)).whole);
       return all;
     };
-    try {
-      const compact = await ofAll();
-      expect(new Set(compact).size).toBe(values.length);
-      for (const name of otherEncodings) await client.call('CONFIG', 'SET', name, 0);
-      await client.call('CONFIG', 'SET', 'rdbcompression', 'no');
-      expect(await ofAll()).toEqual(compact);
+    const compact = await ofAll();
+    expect(new Set(compact).size).toBe(values.length);
+    for (const name of otherEncodings) await client.call('CONFIG', 'SET', name, 0);
+    await client.call('CONFIG', 'SET', 'rdbcompression', 'no');
+    expect(await ofAll()).toEqual(compact);
 
-      const { whole } = await after('HSET k a 1');
-      await after('HSET k b 2', false);
-      const expiring = await after('HPEXPIREAT k 9000000000000 FIELDS 1 b', false);
-      expect(expiring).toMatchObject({ part: whole, changesAtMs: 9_000_000_000_000 });
-      expect(expiring.whole).not.toBe(whole);
-    } finally {
-      await server.stop();
-    }
+    const { whole } = await after('HSET k a 1');
+    await after('HSET k b 2', false);
+    const expiring = await after('HPEXPIREAT k 9000000000000 FIELDS 1 b', false);
+    expect(expiring).toMatchObject({ part: whole, changesAtMs: 9_000_000_000_000 });
+    expect(expiring.whole).not.toBe(whole);
   });
 });

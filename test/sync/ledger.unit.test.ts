@@ -1,7 +1,6 @@
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { Ledger } from '../../src/steps/sync-keys/proof/ledger.ts';
 import {
   type Circumstances,
@@ -10,6 +9,7 @@ import {
   verdictOn,
 } from '../../src/steps/sync-keys/proof/verdict.ts';
 import type { Copy } from '../../src/transfer/copy-difference.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 const name = { db: 0, key: 'a' };
 const gone: Copy = { object: undefined, expireAtMs: -1 };
@@ -23,8 +23,7 @@ function text(value: string, expireAtMs = -1): Copy {
 }
 
 function newFolder(): string {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-ledger-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   return dir;
 }
 

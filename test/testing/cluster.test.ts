@@ -1,12 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterEach, describe, expect, it } from 'vitest';
 import { backup } from '../../src/operations/backup/run.ts';
 import { check } from '../../src/operations/check/run.ts';
 import { type ClusterOptions, startCluster, startServer, type TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { until } from '../helpers/servers/servers.ts';
 
 let cluster: TestCluster;
@@ -270,14 +268,13 @@ describe('startCluster', () => {
     const config = { requirepass: 'secret' };
     const redis = await start({ config });
     await redis.set('user:42', 'Ada');
-    const dir = mkdtempSync(join(tmpdir(), 'trib-testing-'));
+    const dir = tempDir();
     const credentials = { username: undefined, password: 'secret' };
     for await (const _ of backup({ seeds: cluster.addresses, dir, credentials }));
     await cluster.flush();
     expect(await redis.get('user:42')).toBeNull();
     await cluster.load(dir);
     expect(await redis.get('user:42')).toBe('Ada');
-    rmSync(dir, { recursive: true });
   });
 
   it('leaves no timer, port or connection behind', async () => {

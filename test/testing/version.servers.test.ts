@@ -63,20 +63,15 @@ const setup = [
 
 describeOn(['redis-6'], (engine) => {
   it("version: 'redis-6.0' answers like that server", async () => {
-    const real = await startStandalone(engine);
+    await using real = await startStandalone(engine);
     await using server = await startServer({ version: 'redis-6.0' });
-    const client = await RawConnection.open(server.port);
-    try {
-      for (const words of setup) for (const one of [real.client, client]) await one.call(...words);
-      const replies = async (one: RawConnection): Promise<string[]> => {
-        const found: string[] = [];
-        for (const line of lines) found.push(`${line}: ${await one.call(...line.split(' '))}`);
-        return found;
-      };
-      expect(await replies(client)).toEqual(await replies(real.client));
-    } finally {
-      client.close();
-      await real.stop();
-    }
+    using client = await RawConnection.open(server.port);
+    for (const words of setup) for (const one of [real.client, client]) await one.call(...words);
+    const replies = async (one: RawConnection): Promise<string[]> => {
+      const found: string[] = [];
+      for (const line of lines) found.push(`${line}: ${await one.call(...line.split(' '))}`);
+      return found;
+    };
+    expect(await replies(client)).toEqual(await replies(real.client));
   });
 });

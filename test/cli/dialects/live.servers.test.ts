@@ -49,12 +49,8 @@ class Bench {
   }
 
   async on(index: number, ...command: (string | number)[]): Promise<string> {
-    const connection = await RawConnection.open(this.live.ports[index] ?? 0);
-    try {
-      return await connection.text(...command);
-    } finally {
-      connection.close();
-    }
+    using connection = await RawConnection.open(this.live.ports[index] ?? 0);
+    return await connection.text(...command);
   }
 
   /** Number of slots of each master in `trib info`, by node number. */

@@ -1,9 +1,9 @@
-import { createServer } from 'node:net';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clusterHelp } from '../../../src/cli/dialects/help.ts';
 import { isRedisCli, translateRedisCli } from '../../../src/cli/dialects/redis-cli.ts';
 import { clusterOptions } from '../../../src/cli/dialects/redis-cli-table.ts';
+import { listen } from '../../helpers/fakes/listen.ts';
 import { trib } from '../../helpers/programs/run.ts';
 
 const wordsOf = (line: string): string[] => line.split(' ').filter((word) => word !== '');
@@ -201,12 +201,9 @@ describe('command lines of redis-cli', () => {
   });
 
   it('-t limits the wait for a node that never replies', async () => {
-    const silent = createServer((socket) => socket.on('error', () => {}).resume());
-    await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-    const bound = silent.address();
-    const address = `127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}`;
+    await using silent = await listen((socket) => socket.resume());
+    const address = `127.0.0.1:${silent.port}`;
     const ran = await trib(['-t', '0.2', '--tls', '--insecure', '--cluster', 'info', address]);
-    await new Promise((resolve) => silent.close(resolve));
     expect([ran.code, ran.stderr]).toEqual([3, expect.stringContaining('within 200 ms')]);
   });
 

@@ -9,10 +9,13 @@ import {
 } from '../../../src/context/jobs/messages.ts';
 import { Pace, type PaceLimits } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 const limits: PaceLimits = { paused: false, keysPerSecond: 500, maxPauseMs: 5, maxLoadPercent: 25 };
 
 describe('Pace', () => {
+  simulated();
+
   it('holds keys back while paused, until it continues or the operator interrupts', async () => {
     const pace = new Pace(undefined, systemClock);
     let changes = 0;

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import { afterEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { defaultClientOptions } from '../../../src/client/node-client.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
 import type { RunningJob } from '../../../src/context/jobs/messages.ts';
@@ -7,7 +7,7 @@ import { runningJobs } from '../../../src/context/jobs/running-jobs.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { defaultMoveOptions } from '../../../src/index.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { startCluster } from '../../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
@@ -15,19 +15,12 @@ import { fill, keysOfSlot, slots, startReshard } from './running-jobs.shared.ts'
 
 simulated();
 
-let live: LiveCluster | undefined;
-let pool: ClientPool | undefined;
-afterEach(async () => {
-  pool?.close();
-  await live?.stop();
-  [live, pool] = [undefined, undefined];
-});
-
 describeOn(allEngines, (engine) => {
   it('A job is found with its progress and limits while it runs, but not before or after', async () => {
-    live = await startCluster(3, { engine });
+    await using live = await startCluster(3, { engine });
     await fill(live);
-    pool = new ClientPool(defaultClientOptions, systemClock);
+    const pool = new ClientPool(defaultClientOptions, systemClock);
+    onTestFinished(() => pool.close());
     const nodes = (await live.topology()).nodes;
     const ask = (): Promise<readonly RunningJob[]> => runningJobs(pool as ClientPool, nodes, systemClock);
     expect(await ask()).toEqual([]);

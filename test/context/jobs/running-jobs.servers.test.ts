@@ -1,25 +1,17 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { defaultClientOptions } from '../../../src/client/node-client.ts';
 import { ClientPool } from '../../../src/client/pool.ts';
 import { runningJobs } from '../../../src/context/jobs/running-jobs.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
+import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { fill, slots, startReshard } from './running-jobs.shared.ts';
 
-let live: LiveCluster | undefined;
-let pool: ClientPool | undefined;
-afterEach(async () => {
-  pool?.close();
-  await live?.stop();
-  [live, pool] = [undefined, undefined];
-});
-
 describeOn(['redis-server', 'valkey-9'], (engine) => {
   it('A job of a user without access to channels is not found, but moves its slots', async () => {
-    live = await startCluster(3, { engine });
+    await using live = await startCluster(3, { engine });
     await fill(live);
     const credentials = { username: 'operator', password: 'hunter2-is-secret' };
     await textsOf(
@@ -39,7 +31,8 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     const { events, ended } = startReshard(live, pace, credentials);
     await until(() => events.some(({ type }) => type === 'slots-counted'), 'the move to begin');
     for (const asking of [undefined, credentials]) {
-      pool = new ClientPool({ ...defaultClientOptions, credentials: asking }, systemClock);
+      const pool = new ClientPool({ ...defaultClientOptions, credentials: asking }, systemClock);
+      onTestFinished(() => pool.close());
       expect(await runningJobs(pool, nodes, systemClock)).toEqual([]);
       pool.close();
     }

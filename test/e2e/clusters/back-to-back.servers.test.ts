@@ -79,24 +79,20 @@ async function succeed(line: string): Promise<void> {
 }
 
 async function runPair(engine: TestEngine, first: string, second: string): Promise<void> {
-  const live = await withDefaults(members + 2, engine);
-  try {
-    const [seed = ''] = live.addresses;
-    const script: Script = { live, seed, spares: live.addresses.slice(members), last: undefined };
-    const run = async (name: string) => succeed((await commands[name]?.(script)) ?? name);
-    const dataset = first === 'create' ? [] : makeDataset(300, 53, Date.now());
-    await run('create');
-    if (first !== 'create') {
-      await succeed(`wait ${seed} --for replicas`);
-      await loadDataset(live.ports[0] ?? 0, dataset);
-      await run(first);
-    }
-    await run(second);
-    await succeed(`wait ${seed} --for ok,converged,replicas`);
-    expect(await inspectDataset(live.ports[0] ?? 0, dataset)).toMatchObject({ lost: 0, wrong: 0 });
-  } finally {
-    await live.stop();
+  await using live = await withDefaults(members + 2, engine);
+  const [seed = ''] = live.addresses;
+  const script: Script = { live, seed, spares: live.addresses.slice(members), last: undefined };
+  const run = async (name: string) => succeed((await commands[name]?.(script)) ?? name);
+  const dataset = first === 'create' ? [] : makeDataset(300, 53, Date.now());
+  await run('create');
+  if (first !== 'create') {
+    await succeed(`wait ${seed} --for replicas`);
+    await loadDataset(live.ports[0] ?? 0, dataset);
+    await run(first);
   }
+  await run(second);
+  await succeed(`wait ${seed} --for ok,converged,replicas`);
+  expect(await inspectDataset(live.ports[0] ?? 0, dataset)).toMatchObject({ lost: 0, wrong: 0 });
 }
 
 const names = Object.keys(commands);

@@ -1,9 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startAlone } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -23,15 +23,14 @@ afterEach(async () => {
 describeOn(['redis-server'], (engine) => {
   it('A cluster without replicas accepts writes when trib create returns', async () => {
     live = await startAlone(3, { engine, nodeTimeoutMs: 3000 });
-    const made = await trib(['create', ...live.addresses, '--yes']);
-    expect([made.code, made.stderr]).toEqual([0, '']);
+    await expectDone('create', ...live.addresses, '--yes');
     expect(await writes(live)).toEqual(['OK', 'OK', 'OK']);
   });
 
   it('trib resume completes a trib create that was killed after any command', async () => {
     const cluster = await startAlone(6, { engine, nodeTimeoutMs: 15_000 });
     live = cluster;
-    dir = mkdtempSync(join(tmpdir(), 'trib-create-'));
+    dir = tempDir();
     const state = { XDG_STATE_HOME: join(dir, 'state') };
     const countFile = join(dir, 'count');
     const words = ['create', ...cluster.addresses, '--replicas', '1', '--yes'];

@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -43,9 +43,8 @@ describe('trib up --keep', () => {
     const down = await trib(['down', '--dir', dir]);
     expect(down.stdout).toBe(`Stopped 6 nodes; the data is kept. To restart them: trib up --dir ${dir}\n`);
     expect(processes.every(({ pid }) => isGone(pid))).toBe(true);
-    const again = await trib(['up', '--dir', dir, '--detach']);
-    expect([again.code, again.stderr]).toEqual([0, '']);
-    expect(again.stdout).toContain(`>>> Restarting the 6 nodes (bundled) in ${dir}`);
+    const again = await expectDone('up', '--dir', dir, '--detach');
+    expect(again).toContain(`>>> Restarting the 6 nodes (bundled) in ${dir}`);
     await expectKept();
 
     const { processes: now } = JSON.parse((await trib(['status', '--dir', dir, '--json'])).stdout) as UpData;
@@ -80,9 +79,8 @@ describe('trib up --keep', () => {
   }, 60_000);
 
   async function upAgain(): Promise<UpData['processes']> {
-    const ran = await trib(['up', '--dir', dir, '--detach', '--json']);
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
-    return (JSON.parse(ran.stdout) as UpData).processes;
+    const stdout = await expectDone('up', '--dir', dir, '--detach', '--json');
+    return (JSON.parse(stdout) as UpData).processes;
   }
 });
 

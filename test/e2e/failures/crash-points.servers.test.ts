@@ -1,7 +1,7 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { it, onTestFinished } from 'vitest';
+import { it } from 'vitest';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { trySeed } from '../../sim/world/seeds.ts';
@@ -12,8 +12,7 @@ for (const [seed, title] of titles.entries())
 
 /** Counts the commands of a real process. */
 const killer: Killer = async (words, env, limit) => {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-crash-'));
-  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const dir = tempDir();
   const CRASH_COUNT = join(dir, 'count');
   const NODE_OPTIONS = `--import ${join(import.meta.dirname, '../../helpers/faults/crash-after.mjs')}`;
   const ran = await trib(words, { env: { ...env, NODE_OPTIONS, CRASH_COUNT, CRASH_AFTER: String(limit) } });

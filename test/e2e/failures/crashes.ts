@@ -13,7 +13,6 @@ import {
   ownerPorts,
 } from '../../helpers/data/dataset.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { watchPackets } from '../../helpers/faults/packets.ts';
 import { type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, type LiveClusterOptions, startCluster } from '../../helpers/servers/clusters.ts';
 import type { Scenario } from '../../sim/world/seeds.ts';
@@ -57,41 +56,37 @@ export const moves = {
 
 export async function crashMove(line: string, recovery: Recovery, trial: Trial): Promise<number> {
   const { engine, replicas = 0 } = trial;
-  const live = await startCluster(3 * (1 + replicas), { engine, replicas });
-  try {
-    const [port = 0] = live.ports;
-    // The cost of a drain grows with its slots.
-    if (line.startsWith('drain'))
-      for (const [index, range] of ['300-2880', '2881-5460'].entries())
-        equal(
-          (
-            await trib([
-              'reshard',
-              `127.0.0.1:${port}`,
-              '--range',
-              range,
-              '--to',
-              live.idOf(index + 1),
-              '--yes',
-            ])
-          ).code,
-          0,
-        );
-    const layout = await ownerPorts(port);
-    const traffic = startTraffic(
-      port,
-      2,
-      20,
-      (worker, index) => `{${tags[index % slots]}}traffic:${worker}:${index}`,
-    );
-    const steps = [{ line, verify: () => bringBack(live, layout) }];
-    const died = await crashThrough(live, datasetInSlots(), steps, recovery, trial);
-    const { writes, wrongReads, lostWrites, errors } = await traffic.stop();
-    deepEqual([wrongReads, lostWrites, errors, writes > trial.points.length], [0, 0, [], true]);
-    return died;
-  } finally {
-    await live.stop();
-  }
+  await using live = await startCluster(3 * (1 + replicas), { engine, replicas });
+  const [port = 0] = live.ports;
+  // The cost of a drain grows with its slots.
+  if (line.startsWith('drain'))
+    for (const [index, range] of ['300-2880', '2881-5460'].entries())
+      equal(
+        (
+          await trib([
+            'reshard',
+            `127.0.0.1:${port}`,
+            '--range',
+            range,
+            '--to',
+            live.idOf(index + 1),
+            '--yes',
+          ])
+        ).code,
+        0,
+      );
+  const layout = await ownerPorts(port);
+  const traffic = startTraffic(
+    port,
+    2,
+    20,
+    (worker, index) => `{${tags[index % slots]}}traffic:${worker}:${index}`,
+  );
+  const steps = [{ line, verify: () => bringBack(live, layout) }];
+  const died = await crashThrough(live, datasetInSlots(), steps, recovery, trial);
+  const { writes, wrongReads, lostWrites, errors } = await traffic.stop();
+  deepEqual([wrongReads, lostWrites, errors, writes > trial.points.length], [0, 0, [], true]);
+  return died;
 }
 
 /** Each series ends with as many members as it began with. The last node starts as a spare. */
@@ -206,7 +201,7 @@ function packetKiller(world: World): Killer {
   return async (words, env, limit) => {
     const { owner, exited, kill } = startTrib(world, words, { env });
     let sent = 0;
-    const stop = watchPackets(world, (to) => {
+    const stop = world.network.watch((to) => {
       if (to.peer?.owner !== owner || ++sent !== limit) return;
       kill();
       if (world.pick([true, false]))

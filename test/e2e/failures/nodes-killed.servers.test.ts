@@ -1,9 +1,9 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { startCluster, type TestNode } from '../../../src/testing/index.ts';
 import { lostOf, startWriters } from '../../helpers/clients/confirmed-writes.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone } from '../../helpers/programs/run.ts';
 import { MixedCluster } from '../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
@@ -12,28 +12,20 @@ import { currentWorld, type World } from '../../sim/world/world.ts';
 const NODE_TIMEOUT_MS = 1500;
 const FAILOVER_LIMIT_MS = 2 * NODE_TIMEOUT_MS + 2000;
 
-let cluster: MixedCluster | undefined;
-afterEach(async () => {
-  await cluster?.stop();
-  cluster = undefined;
-});
-
 /** Three masters with one replica each, all bundled nodes with an append-only file. */
 async function startSix(): Promise<{ mixed: MixedCluster; seat: string }> {
   const directives = ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'yes'];
   const mixed = await MixedCluster.start(Array(6).fill('bundled-process'), directives);
-  cluster = mixed;
+  onTestFinished(() => mixed.stop());
   const addresses = mixed.members.map(({ port }) => `127.0.0.1:${port}`);
   const [seat = ''] = addresses;
-  const created = await trib(['create', ...addresses, '--replicas', '1', '--yes']);
-  expect([created.code, created.stderr]).toEqual([0, '']);
+  await expectDone('create', ...addresses, '--replicas', '1', '--yes');
   await untilWell(seat);
   return { mixed, seat };
 }
 
 async function untilWell(seat: string): Promise<void> {
-  const waited = await trib(['wait', seat, '--for', 'ok,converged,replicas']);
-  expect([waited.code, waited.stderr]).toEqual([0, '']);
+  await expectDone('wait', seat, '--for', 'ok,converged,replicas');
 }
 
 const portsOf = ({ members }: MixedCluster): number[] => members.map(({ port }) => port);
@@ -87,7 +79,6 @@ describe('Processes of bundled nodes', () => {
     await until(() => writers.confirmed > before + 200, 'clients to go on');
     const acknowledged = await writers.stop();
     expect(await lostOf(portsOf(mixed), acknowledged)).toEqual([]);
-    const checked = await trib(['check', seat]);
-    expect([checked.code, checked.stderr]).toEqual([0, '']);
+    await expectDone('check', seat);
   }, 60_000);
 });

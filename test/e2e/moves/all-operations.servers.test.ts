@@ -94,12 +94,8 @@ describeOn(byDefault('redis-server', 'redis-8.8'), (engine: TestEngine) => {
   it('A cluster is created, resharded, extended, balanced, drained, upgraded and failed over without losing a key', {
     timeout: timeoutMs,
   }, async () => {
-    const servers = await startServers(Array(8).fill(engine), { nodeTimeoutMs });
-    try {
-      await operate(servers, [0], withFieldExpiry.includes(engine));
-    } finally {
-      await servers.stop();
-    }
+    await using servers = await startServers(Array(8).fill(engine), { nodeTimeoutMs });
+    await operate(servers, [0], withFieldExpiry.includes(engine));
   });
 });
 
@@ -107,15 +103,11 @@ describeOn(['valkey-9'], () => {
   it(
     'All operations work with three databases',
     async () => {
-      const servers = await startServers(Array(8).fill('valkey-9'), {
+      await using servers = await startServers(Array(8).fill('valkey-9'), {
         nodeTimeoutMs,
         directives: [['cluster-databases', '6']],
       });
-      try {
-        await operate(servers, [0, 2, 5], true);
-      } finally {
-        await servers.stop();
-      }
+      await operate(servers, [0, 2, 5], true);
     },
     timeoutMs,
   );

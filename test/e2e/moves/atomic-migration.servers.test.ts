@@ -9,7 +9,7 @@ import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { signalled, trib } from '../../helpers/programs/run.ts';
+import { expectDone, signalled, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster, textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -165,8 +165,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const slot = Number(/"type":"interrupted".*?"first":(\d+)/.exec(ended.stdout)?.[1]);
     expect((await ownerOf(slot)).port).toBe(source.port);
     await hold(source.port, false);
-    const resumed = await trib(['resume', live.addresses[0] ?? '', '--yes']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    await expectDone('resume', live.addresses[0] ?? '', '--yes');
     expect((await ownerOf(slot)).port).toBe(target.port);
   });
 

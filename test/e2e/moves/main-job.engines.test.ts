@@ -1,8 +1,6 @@
 import { describe, it } from 'vitest';
 import { describeOn, knownServers } from '../../helpers/servers/engines.ts';
-import { mainJob, useSetUp } from './main-job.shared.ts';
-
-useSetUp();
+import { mainJob } from './main-job.shared.ts';
 
 describe('Create, check and reshard', () => {
   describeOn(['bundled', ...knownServers], (engine) => {

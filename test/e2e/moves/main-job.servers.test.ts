@@ -1,8 +1,6 @@
 import { describe, it } from 'vitest';
 import { needs } from '../../helpers/servers/engines.ts';
-import { mainJob, useSetUp } from './main-job.shared.ts';
-
-useSetUp();
+import { mainJob } from './main-job.shared.ts';
 
 describe('Create, check and reshard', () => {
   it('work on six bundled nodes beside redis-cli', () =>

@@ -1,5 +1,5 @@
 /** What the tests of main-job.*test.ts share. */
-import { afterEach, expect } from 'vitest';
+import { expect } from 'vitest';
 import { parseNodes } from '../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
@@ -21,8 +21,6 @@ const keyCount = Number(process.env['TRIB_KEYS'] ?? 10_000);
 const seed = 20_240_607;
 /** MIGRATE sends the remaining time to live, so an expiry moves by the transfer time. */
 const ttlDriftLimitMs = 2000;
-
-let servers: Servers | undefined;
 
 interface Master {
   readonly port: number;
@@ -113,7 +111,7 @@ interface Job {
 }
 
 export async function mainJob(engines: readonly TestEngine[], job: Job = {}): Promise<void> {
-  servers = await startServers(engines);
+  await using servers = await startServers(engines);
   const { addresses, nodes } = servers;
   const [first = ''] = addresses;
   const firstPort = nodes[0]?.port ?? 0;
@@ -164,11 +162,4 @@ export async function mainJob(engines: readonly TestEngine[], job: Job = {}): Pr
   expect(ttlDriftMs).toBeLessThan(ttlDriftLimitMs);
   await expectChecksPass(first, job);
   await expectReplicasInSync(servers, dataset);
-}
-
-export function useSetUp(): void {
-  afterEach(async () => {
-    await servers?.stop();
-    servers = undefined;
-  });
 }

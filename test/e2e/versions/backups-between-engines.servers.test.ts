@@ -1,7 +1,5 @@
 /** Restores backups of each server to clusters of all others. docs/backups.md lists the results. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { backup } from '../../../src/operations/backup/run.ts';
@@ -11,6 +9,7 @@ import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { type ReadableKey, readData } from '../../helpers/data/readable-data.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import {
   isRedis6,
@@ -118,7 +117,7 @@ const directivesOf = (engine: TestEngine): [string, string][] => [
 ];
 
 describe('Backups between servers', needs(...engines), () => {
-  const work = mkdtempSync(join(tmpdir(), 'trib-backups-'));
+  const work = tempDir();
   const scenes = new Map<TestEngine, Scene>();
   const sceneOf = (engine: TestEngine): Scene => {
     const scene = scenes.get(engine);
@@ -132,7 +131,6 @@ describe('Backups between servers', needs(...engines), () => {
   }, 180_000);
   afterAll(async () => {
     await Promise.all([...scenes.values()].map(({ live }) => live.stop()));
-    rmSync(work, { recursive: true, force: true });
   });
   afterEach(() => Promise.all([...scenes.values()].map(({ live }) => textsOf(live, 'FLUSHALL'))));
 

@@ -26,22 +26,18 @@ async function fill(seedPort: number): Promise<void> {
 
 describeOn(['redis-8', 'valkey-9'], (engine) => {
   it('trib moves them there and back', async () => {
-    const servers = await startServers(['bundled', 'bundled', 'bundled', engine]);
-    try {
-      const [first = '', second = '', third = '', added = ''] = servers.addresses;
-      const ports = servers.nodes.map(({ port }) => port);
-      await expectDone('create', first, second, third, '--yes');
-      await fill(ports[0] ?? 0);
-      const before = await readData(ports.slice(0, 3));
-      expect(before.size).toBe(600);
-      await expectDone('add-node', added, first);
-      await expectDone('rebalance', first, '--use-empty-masters', '--yes');
-      expect((await readData(ports.slice(3))).size).toBeGreaterThan(90);
-      expect(await readData(ports)).toEqual(before);
-      await expectDone('drain', first, added, '--yes');
-      expect(await readData(ports.slice(0, 3))).toEqual(before);
-    } finally {
-      await servers.stop();
-    }
+    await using servers = await startServers(['bundled', 'bundled', 'bundled', engine]);
+    const [first = '', second = '', third = '', added = ''] = servers.addresses;
+    const ports = servers.nodes.map(({ port }) => port);
+    await expectDone('create', first, second, third, '--yes');
+    await fill(ports[0] ?? 0);
+    const before = await readData(ports.slice(0, 3));
+    expect(before.size).toBe(600);
+    await expectDone('add-node', added, first);
+    await expectDone('rebalance', first, '--use-empty-masters', '--yes');
+    expect((await readData(ports.slice(3))).size).toBeGreaterThan(90);
+    expect(await readData(ports)).toEqual(before);
+    await expectDone('drain', first, added, '--yes');
+    expect(await readData(ports.slice(0, 3))).toEqual(before);
   }, 120_000);
 });

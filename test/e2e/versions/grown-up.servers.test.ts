@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import type { Engine } from '../../../src/local/engine.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
@@ -8,17 +8,11 @@ import { expectUndisturbed } from '../../helpers/data/intact.ts';
 import { expectDone } from '../../helpers/programs/run.ts';
 import { textAt } from '../../helpers/servers/clusters.ts';
 import { needs } from '../../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
+import { startServers, until } from '../../helpers/servers/servers.ts';
 
 // Follows the README: a cluster changes from one kind of server to the other while clients write and read.
 const keyCount = 2000;
 const seed = 20_261_120;
-
-let servers: Servers | undefined;
-afterEach(async () => {
-  await servers?.stop();
-  servers = undefined;
-});
 
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
 
@@ -74,11 +68,10 @@ async function expectMoved(old: readonly string[], young: readonly string[]): Pr
 
 describe('Replacing all nodes of a cluster', needs('redis-server'), () => {
   it('moves it from bundled nodes to redis-servers and back under traffic, without losing or corrupting a key', async () => {
-    const all = await startServers(
+    await using all = await startServers(
       [...Array<Engine>(6).fill('bundled'), ...Array<Engine>(6).fill('redis-server')],
       { nodeTimeoutMs: 1500 },
     );
-    servers = all;
     const [bundled, real] = [all.addresses.slice(0, 6), all.addresses.slice(6)];
     const [first = ''] = bundled;
     await expectDone('create', ...bundled, '--replicas', '1', '--yes');

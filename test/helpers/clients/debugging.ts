@@ -1,7 +1,8 @@
 /** Debugs a script like redis-cli --ldb, and returns the raw replies of the debugger, latin1. */
-import { connect, type Socket } from 'node:net';
+
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { replyEnd } from './raw-reply.ts';
+import { TextReader } from './text-reader.ts';
 
 export interface DebuggedScript {
   readonly body: string;
@@ -13,35 +14,9 @@ export type DebugWord = 'YES' | 'SYNC';
 
 const END = '+<endsession>\r\n';
 
-export class DebuggingClient {
-  readonly #socket: Socket;
-  #received = '';
-  #closed = false;
+export class DebuggingClient extends TextReader {
   /** The script has ended, and the server is about to close the connection. */
   ended = false;
-  #wake: () => void = () => {};
-
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.setEncoding('latin1');
-    socket.on('data', (chunk: string) => {
-      this.#received += chunk;
-      this.#wake();
-    });
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => {
-      this.#closed = true;
-      this.#wake();
-    });
-  }
-
-  static open(port: number): Promise<DebuggingClient> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-      socket.once('error', reject);
-      socket.once('connect', () => resolve(new DebuggingClient(socket)));
-    });
-  }
 
   /** Starts a session and returns the first reply of the debugger, which shows the current line. */
   async begin(mode: DebugWord, { body, keys = [], args = [] }: DebuggedScript): Promise<string> {
@@ -59,34 +34,30 @@ export class DebuggingClient {
   }
 
   send(...words: string[]): void {
-    this.#socket.write(request(words), 'latin1');
+    this.socket.write(request(words), 'latin1');
   }
 
   /** Returns the next reply, or "" after the connection has closed. */
   async next(): Promise<string> {
     for (;;) {
-      const end = this.#received === '' ? -1 : replyEnd(this.#received, 0);
+      const end = this.received === '' ? -1 : replyEnd(this.received, 0);
       if (end >= 0) {
-        const reply = this.#received.slice(0, end);
-        this.#received = this.#received.slice(end);
+        const reply = this.received.slice(0, end);
+        this.received = this.received.slice(end);
         return reply;
       }
-      if (this.#closed) return '';
+      if (this.closed) return '';
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.onChange = resolve;
       });
     }
   }
 
   /** Resolves when the server has closed the connection. */
-  async closed(): Promise<void> {
-    while (!this.#closed)
+  async untilClosed(): Promise<void> {
+    while (!this.closed)
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.onChange = resolve;
       });
-  }
-
-  close(): void {
-    this.#socket.destroy();
   }
 }

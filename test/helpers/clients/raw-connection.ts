@@ -75,6 +75,10 @@ export class RawConnection {
   close(): void {
     this.#socket.destroy();
   }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
 }
 
 function encodeRequest(args: readonly (string | Buffer | number)[]): Buffer {

@@ -1,43 +1,15 @@
 /** A connection for subscriptions. It collects everything it receives (latin1) and can wait for a text. */
-import { connect, type Socket } from 'node:net';
+
 import { request } from '../../../src/protocol/resp/encode.ts';
 import type { Command } from '../compat/compat.ts';
+import { TextReader } from './text-reader.ts';
 import { wordsOf } from './words.ts';
 
 const deadlineMs = 30_000;
 
-export class Subscriber {
-  readonly #socket: Socket;
-  /** Everything received since the last `take`. */
-  received = '';
-  closed = false;
-  /** Checks the received text again, if `untilEnd` is waiting. */
-  #check: (() => void) | undefined;
-
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.setEncoding('latin1');
-    socket.on('data', (chunk: string) => {
-      this.received += chunk;
-      this.#check?.();
-    });
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => {
-      this.closed = true;
-      this.#check?.();
-    });
-  }
-
-  static open(port: number): Promise<Subscriber> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-      socket.once('error', reject);
-      socket.once('connect', () => resolve(new Subscriber(socket)));
-    });
-  }
-
+export class Subscriber extends TextReader {
   send(...commands: Command[]): void {
-    this.#socket.write(commands.map((command) => request(wordsOf(command))).join(''), 'latin1');
+    this.socket.write(commands.map((command) => request(wordsOf(command))).join(''), 'latin1');
   }
 
   /** Sends the commands, waits until `text` arrives, and returns everything received. */
@@ -56,23 +28,19 @@ export class Subscriber {
         () => reject(new Error(`timed out after ${deadlineMs} ms waiting for ${JSON.stringify(text)}`)),
         deadlineMs,
       );
-      this.#check = () => {
+      this.onChange = () => {
         const has = this.received.includes(text);
         if (!has && !this.closed) return;
         clearTimeout(timer);
-        this.#check = undefined;
+        this.onChange = undefined;
         resolve(has ? this.received : undefined);
       };
-      this.#check();
+      this.onChange();
     });
   }
 
   /** Stops reading, so that the server has to buffer its output. */
   pause(): void {
-    this.#socket.pause();
-  }
-
-  close(): void {
-    this.#socket.destroy();
+    this.socket.pause();
   }
 }

@@ -1,39 +1,9 @@
 /** Sends and receives raw latin1 text, to test the protocol. */
-import { connect, type Socket } from 'node:net';
+
 import { until } from '../servers/servers.ts';
+import { TextReader } from './text-reader.ts';
 
-export class TextSocket {
-  /** Everything received so far. */
-  received = '';
-  /** The server has closed or reset the connection. */
-  closed = false;
-  readonly socket: Socket;
-
-  private constructor(socket: Socket) {
-    this.socket = socket;
-    socket.setEncoding('latin1');
-    socket.on('data', (chunk: string) => {
-      this.received += chunk;
-    });
-    socket.on('error', () => {});
-    socket.on('close', () => {
-      this.closed = true;
-    });
-  }
-
-  /** Connects to a port on this machine or to a unix socket. */
-  static open(target: number | string): Promise<TextSocket> {
-    return new Promise((resolve, reject) => {
-      const socket = typeof target === 'number' ? connect(target, '127.0.0.1') : connect(target);
-      socket.setNoDelay(true);
-      socket.once('error', reject);
-      socket.once('connect', () => {
-        socket.removeListener('error', reject);
-        resolve(new TextSocket(socket));
-      });
-    });
-  }
-
+export class TextSocket extends TextReader {
   send(text: string): void {
     this.socket.write(text, 'latin1');
   }
@@ -55,9 +25,5 @@ export class TextSocket {
 
   async untilClosed(): Promise<void> {
     await until(() => Promise.resolve(this.closed), 'the connection to close');
-  }
-
-  close(): void {
-    this.socket.destroy();
   }
 }

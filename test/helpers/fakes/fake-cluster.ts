@@ -3,11 +3,13 @@
  * random faults occur. Detects lost keys: acknowledged writes that no node has. Source of the rules: Redis cluster.c
  * (SETSLOT, getNodeByQuery, clusterUpdateSlotsConfigWith).
  */
-import { createServer, type Server, type Socket } from 'node:net';
+
+import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Random } from '../../../src/core/random.ts';
 import { rangesOf } from '../../../src/protocol/slots/slot-set.ts';
 import { formatNodeLine } from '../../../src/protocol/text/nodes.ts';
+import { type Listener, listen } from './listen.ts';
 
 export interface Faults {
   /** Per thousand requests: the connection breaks before or after the request is executed. */
@@ -71,8 +73,7 @@ export class FakeCluster {
   readonly log: string[] = [];
   /** Called before each request is executed. It may change the cluster. */
   onRequest: (node: FakeNode, words: readonly string[]) => void = () => {};
-  readonly #servers: Server[] = [];
-  readonly #sockets = new Set<Socket>();
+  readonly #servers: Listener[] = [];
   #writes = 0;
 
   constructor(count: number, random: Random) {
@@ -82,17 +83,14 @@ export class FakeCluster {
 
   async start(): Promise<void> {
     for (const node of this.nodes) {
-      const server = createServer({ noDelay: true }, (socket) => this.#serve(node, socket));
+      const server = await listen((socket) => this.#serve(node, socket));
       this.#servers.push(server);
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-      const address = server.address();
-      node.port = typeof address === 'object' && address !== null ? address.port : 0;
+      node.port = server.port;
     }
   }
 
   async stop(): Promise<void> {
-    for (const socket of this.#sockets) socket.destroy();
-    await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
+    await Promise.all(this.#servers.map((server) => server.stop()));
   }
 
   /** Assigns a slot with `count` keys to a node. All nodes learn the owner. */
@@ -163,7 +161,6 @@ export class FakeCluster {
   }
 
   #serve(node: FakeNode, socket: Socket): void {
-    this.#sockets.add(socket);
     let asking = false;
     const execute = (words: string[], asked: boolean): string => {
       this.onRequest(node, words);
@@ -201,8 +198,6 @@ export class FakeCluster {
       returnError: () => socket.destroy(),
     });
     socket.on('data', (chunk) => parser.execute(chunk));
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () => this.#sockets.delete(socket));
   }
 
   #chance(perThousand: number): boolean {

@@ -2,30 +2,28 @@
  * Interrupts the cluster bus: runs a proxy for the bus port of each node, which the nodes announce. Without the bus,
  * tests can create states that the nodes would otherwise correct.
  */
-import { connect, createServer, type Server, type Socket } from 'node:net';
+
+import { connect, type Socket } from 'node:net';
+import { forward, type Listener, listen } from '../fakes/listen.ts';
 
 export class BusCut {
-  readonly #servers: Server[] = [];
-  readonly #sockets = new Set<Socket>();
+  readonly #servers: Listener[] = [];
   readonly #upstream: number[] = [];
   #isCut = false;
 
   /** Starts a proxy for each of `count` nodes. */
   static async start(count: number): Promise<BusCut> {
     const cut = new BusCut();
-    for (let index = 0; index < count; index++) {
-      const server = createServer((socket) => cut.#accept(socket, index));
-      cut.#servers.push(server);
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    }
+    for (let index = 0; index < count; index++)
+      cut.#servers.push(await listen((socket) => cut.#accept(socket, index)));
     return cut;
   }
 
   /** The bus port that the node with this index must announce. */
   portOf(index: number): number {
-    const address = this.#servers[index]?.address();
-    if (typeof address !== 'object' || address === null) throw new RangeError(`no proxy ${index}`);
-    return address.port;
+    const server = this.#servers[index];
+    if (server === undefined) throw new RangeError(`no proxy ${index}`);
+    return server.port;
   }
 
   /** Sets the real bus port of the node. */
@@ -35,7 +33,7 @@ export class BusCut {
 
   cut(): void {
     this.#isCut = true;
-    for (const socket of this.#sockets) socket.destroy();
+    for (const server of this.#servers) server.cut();
   }
 
   heal(): void {
@@ -60,28 +58,12 @@ export class BusCut {
 
   async stop(): Promise<void> {
     this.cut();
-    await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
+    await Promise.all(this.#servers.map((server) => server.stop()));
   }
 
   #accept(socket: Socket, index: number): void {
     const port = this.#upstream[index];
-    if (this.#isCut || port === undefined) {
-      socket.destroy();
-      return;
-    }
-    const upstream = connect({ host: '127.0.0.1', port, noDelay: true });
-    socket.setNoDelay(true);
-    for (const [one, other] of [
-      [socket, upstream],
-      [upstream, socket],
-    ] as const) {
-      this.#sockets.add(one);
-      one.on('error', () => {});
-      one.on('close', () => {
-        this.#sockets.delete(one);
-        other.destroy();
-      });
-      one.pipe(other);
-    }
+    if (this.#isCut || port === undefined) socket.destroy();
+    else forward(socket, port);
   }
 }

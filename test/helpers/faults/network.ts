@@ -1,25 +1,20 @@
 /** Builds the network between trib and its servers from relays on loopback. The servers reach each other as before. */
+
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { RequestParser } from '../../../src/protocol/resp/request-parser.ts';
+import { type Listener, listen } from '../fakes/listen.ts';
 import { type Ran, type RunOptions, trib } from '../programs/run.ts';
 
 /** Nothing listens on this port. */
 const closedPort = 1;
 
-export interface Relay {
-  readonly port: number;
-  /** Closes all current connections. */
-  cut(): void;
-}
-
 export class Network {
   /** What the relays have carried from trib to each port: the first two words of each command. */
   readonly #commands = new Map<number, string[]>();
   readonly #routes: Record<number, number> = {};
-  readonly #servers: Server[] = [];
-  readonly #sockets = new Set<Socket>();
+  readonly #servers: Listener[] = [];
 
   /** Runs trib in this network. */
   trib(words: readonly string[], options: RunOptions = {}): Promise<Ran> {
@@ -43,23 +38,13 @@ export class Network {
   }
 
   /** Forwards each connection to the port that `target` returns. `onRequest` is called before bytes are passed on. */
-  async relay(target: () => number, onRequest?: () => void): Promise<Relay> {
-    const own = new Set<Socket>();
-    const port = await this.#listen((near) => {
-      own.add(near);
-      this.#carry(near, target(), onRequest);
-    });
-    return {
-      port,
-      cut: () => {
-        for (const socket of own) socket.destroy();
-      },
-    };
+  relay(target: () => number, onRequest?: () => void): Promise<Listener> {
+    return this.#listen((near) => this.#carry(near, target(), onRequest));
   }
 
   /** Starts a SOCKS5 proxy, and returns its port. Behind it, every name that ends in ".internal" means loopback. */
-  socks(login?: string): Promise<number> {
-    return this.#listen(async (near) => {
+  async socks(login?: string): Promise<number> {
+    const { port } = await this.#listen(async (near) => {
       const next = async (): Promise<Buffer> => (await once(near, 'data').catch(() => [Buffer.alloc(4)]))[0];
       await next();
       near.write(Buffer.from([5, login === undefined ? 0 : 2]));
@@ -77,27 +62,21 @@ export class Network {
       if (isKnown) this.#carry(near, request.readUInt16BE(request.length - 2));
       else near.end();
     });
+    return port;
   }
 
   close(): void {
-    for (const socket of this.#sockets) socket.destroy();
-    for (const server of this.#servers) server.close();
+    for (const server of this.#servers) void server.stop();
   }
 
-  async #listen(onConnection: (near: Socket) => unknown): Promise<number> {
-    const server = createServer({ noDelay: true }, (near) => onConnection(this.#keep(near)));
+  async #listen(onConnection: (near: Socket) => unknown): Promise<Listener> {
+    const server = await listen(onConnection);
     this.#servers.push(server);
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    return (server.address() as AddressInfo).port;
-  }
-
-  #keep(socket: Socket): Socket {
-    this.#sockets.add(socket);
-    return socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket));
+    return server;
   }
 
   #carry(near: Socket, port: number, onRequest?: () => void): void {
-    const far = this.#keep(connect({ host: '127.0.0.1', port, noDelay: true }));
+    const far = connect({ host: '127.0.0.1', port, noDelay: true });
     const commands = this.#commands.get(port) ?? [];
     this.#commands.set(port, commands);
     const parser = new RequestParser();

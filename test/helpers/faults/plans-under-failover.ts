@@ -97,12 +97,8 @@ export async function during(
 }
 
 export async function linesAt(port: number): Promise<NodeLine[]> {
-  const connection = await RawConnection.open(port);
-  try {
-    return parseNodes(await connection.text('CLUSTER', 'NODES'));
-  } finally {
-    connection.close();
-  }
+  using connection = await RawConnection.open(port);
+  return parseNodes(await connection.text('CLUSTER', 'NODES'));
 }
 
 /** A port where a node of the cluster answers. */

@@ -1,8 +1,8 @@
 /** Makes a command for --exec that lets the test restart the node, and ends when the test has done so. */
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+
 import { onTestFinished } from 'vitest';
 import { quoted } from '../../../src/core/shell-words.ts';
+import { listen } from '../fakes/listen.ts';
 
 interface Order {
   readonly host: string;
@@ -14,8 +14,7 @@ export async function startSupervisor(
   restart: (order: Order, count: number) => Promise<void>,
 ): Promise<{ readonly command: string; readonly orders: readonly Order[] }> {
   const orders: Order[] = [];
-  const server = createServer((socket) => {
-    socket.on('error', () => {});
+  const { port, stop } = await listen((socket) => {
     socket.once('data', async (line) => {
       const [host = '', port, id = ''] = String(line).split(' ');
       const order = { host, port: Number(port), id };
@@ -23,9 +22,7 @@ export async function startSupervisor(
       socket.end('output of the command\n');
     });
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const { port } = server.address() as AddressInfo;
+  onTestFinished(stop);
   const script = `const s = net.connect(${port}, "127.0.0.1"); s.write(process.argv[1]); s.pipe(process.stdout)`;
   return {
     command: `${quoted(process.execPath)} -e ${quoted(script)} "$TRIB_NODE_HOST $TRIB_NODE_PORT $TRIB_NODE_ID"`,

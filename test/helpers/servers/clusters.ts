@@ -14,7 +14,7 @@ import { ownerPorts } from '../data/dataset.ts';
 import { normalise } from '../programs/transcript.ts';
 import { on, type TestEngine } from './engines.ts';
 
-export interface LiveCluster {
+export interface LiveCluster extends AsyncDisposable {
   /** The members, masters first, then the spares. */
   readonly nodes: readonly testing.TestNode[];
   readonly addresses: readonly string[];
@@ -78,6 +78,10 @@ function byIndex(cluster: testing.TestCluster): LiveCluster {
     return node;
   };
   const call: LiveCluster['call'] = (index, ...words) => callAt(nodeAt(index).port, words);
+  const stop = async (): Promise<void> => {
+    await cluster.stop();
+    rmSync(dir, { recursive: true, force: true });
+  };
   return {
     nodes,
     ports,
@@ -102,20 +106,14 @@ function byIndex(cluster: testing.TestCluster): LiveCluster {
     },
     normalise: (text) => normalise(text, ports, ids),
     kill: (index) => nodeAt(index).kill(),
-    async stop() {
-      await cluster.stop();
-      rmSync(dir, { recursive: true, force: true });
-    },
+    stop,
+    [Symbol.asyncDispose]: stop,
   };
 }
 
 async function callAt(port: number, words: readonly (string | number)[]): Promise<RawReply> {
-  const connection = await RawConnection.open(port);
-  try {
-    return await connection.call(...words);
-  } finally {
-    connection.close();
-  }
+  using connection = await RawConnection.open(port);
+  return await connection.call(...words);
 }
 
 /** Sends one command on a connection of its own, and returns the reply as text. Throws if that is an error. */

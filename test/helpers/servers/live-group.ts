@@ -23,7 +23,7 @@ export interface LiveGroupOptions {
   readonly names?: readonly string[];
 }
 
-export interface LiveGroup {
+export interface LiveGroup extends AsyncDisposable {
   /** Ports of the servers, the master first. With several masters, one set after the other. */
   readonly servers: readonly number[];
   readonly sentinels: readonly number[];
@@ -76,13 +76,9 @@ export async function startGroup(options: LiveGroupOptions = {}): Promise<LiveGr
     run(port);
   };
   const call = async (port: number | undefined, ...command: readonly string[]): Promise<string> => {
-    const connection = await RawConnection.open(port ?? 0);
-    try {
-      if (password !== undefined && servers.includes(port ?? 0)) await connection.text('AUTH', password);
-      return await connection.text(...command);
-    } finally {
-      connection.close();
-    }
+    using connection = await RawConnection.open(port ?? 0);
+    if (password !== undefined && servers.includes(port ?? 0)) await connection.text('AUTH', password);
+    return await connection.text(...command);
   };
   const stop = async (): Promise<void> => {
     await stopProcesses([...processes.values()], systemClock, 1000);
@@ -142,5 +138,6 @@ export async function startGroup(options: LiveGroupOptions = {}): Promise<LiveGr
       return titles.reduce((shown, [port, title]) => shown.replaceAll(`127.0.0.1:${port}`, title), text);
     },
     stop,
+    [Symbol.asyncDispose]: stop,
   };
 }

@@ -220,6 +220,10 @@ export class MixedCluster {
     await Promise.all(this.members.map((member) => member.stop()));
     rmSync(this.#dir, { recursive: true, force: true });
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
 }
 
 /**

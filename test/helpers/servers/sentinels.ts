@@ -76,7 +76,7 @@ export async function startSentinel(engine: TestEngine, lines: readonly string[]
 }
 
 /** A master, its replicas and the Sentinels that watch it as "mymaster". */
-export interface SentinelGroup {
+export interface SentinelGroup extends AsyncDisposable {
   readonly sentinels: readonly TestSentinel[];
   /** Those that are running; the first one was the master at the start. */
   readonly servers: readonly Standalone[];
@@ -127,6 +127,9 @@ export async function startGroup(options: GroupOptions): Promise<SentinelGroup> 
         return Number(reply.split(',')[1]);
       }),
     );
+  const stop = async (): Promise<void> => {
+    await Promise.all([...sentinels, ...servers].map((each) => each.stop()));
+  };
   return {
     sentinels,
     get servers() {
@@ -146,8 +149,7 @@ export async function startGroup(options: GroupOptions): Promise<SentinelGroup> 
       }, 'the Sentinels to agree on a new master');
       return chosen;
     },
-    async stop() {
-      await Promise.all([...sentinels, ...servers].map((each) => each.stop()));
-    },
+    stop,
+    [Symbol.asyncDispose]: stop,
   };
 }

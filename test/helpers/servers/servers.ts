@@ -8,7 +8,7 @@ import { isRunning, stopProcesses } from '../../../src/local/process.ts';
 import { type NodeRequest, type RunningNode, restartNodes, startNodes } from '../../../src/local/start.ts';
 import { programOf, type TestEngine } from './engines.ts';
 
-export interface Servers {
+export interface Servers extends AsyncDisposable {
   readonly nodes: readonly RunningNode[];
   /** "127.0.0.1:port" of each server, in order. */
   readonly addresses: readonly string[];
@@ -117,6 +117,7 @@ export async function startServers(
       return nodes.map(({ port }) => `127.0.0.1:${port}`);
     },
     stop,
+    [Symbol.asyncDispose]: stop,
   };
 }
 

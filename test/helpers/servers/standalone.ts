@@ -2,11 +2,13 @@
  * Starts single servers outside a cluster: a process of any engine, or a bundled node in this process. Compares the
  * contents of two servers.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
@@ -16,7 +18,7 @@ import { until } from './servers.ts';
 
 export type StandaloneEngine = TestEngine;
 
-export interface Standalone {
+export interface Standalone extends AsyncDisposable {
   readonly engine: TestEngine;
   readonly port: number;
   /** A connection that is opened at the start. */
@@ -78,6 +80,7 @@ export async function startStandalone(
       node,
       log,
       stop,
+      [Symbol.asyncDispose]: stop,
       async info(name) {
         const text = await opened.text('INFO', 'everything');
         return new RegExp(`^${name}:(.*)\r$`, 'm').exec(text)?.[1] ?? '';
@@ -87,6 +90,31 @@ export async function startStandalone(
     await stop();
     throw error;
   }
+}
+
+/** Like `startStandalone`, for a server that stops after the test. */
+export async function startForTest(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
+  const server = await startStandalone(engine, directives);
+  onTestFinished(server.stop);
+  return server;
+}
+
+/** Like `startForTest`, for a server that begins a full synchronization at once. */
+export function startUndelayed(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
+  return startForTest(engine, '--repl-diskless-sync-delay', '0', ...directives);
+}
+
+/** Like `startForTest`, and waits until the server has loaded its files. */
+export async function startLoaded(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
+  const server = await startForTest(engine, ...directives);
+  await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
+  return server;
+}
+
+export async function shutDown(server: Standalone): Promise<void> {
+  // SHUTDOWN closes the connection instead of replying.
+  await server.client.call('SHUTDOWN', 'NOSAVE').catch(() => undefined);
+  await server.stop();
 }
 
 /** Returns all keys of a database (hex) with their values and absolute expiries. */

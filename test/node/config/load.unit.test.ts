@@ -1,17 +1,16 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { checkConfiguredUser } from '../../../src/node/clients/acl/user-table.ts';
 import { ConfigError, loadConfig, parseCommandLine } from '../../../src/node/config/load.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 
 describe('loading redis.conf and the command line', () => {
   let dir: string;
   beforeAll(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-config-'));
+    dir = tempDir();
   });
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
   const write = (name: string, text: string): string => {
     const path = join(dir, name);

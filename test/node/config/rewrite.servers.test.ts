@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
 import { TextSocket } from '../../helpers/clients/text-socket.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { example } from './rewrite.shared.ts';
 
 describe('CONFIG REWRITE', () => {
   it('writes the same file as redis-server', needs('redis-server'), async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-rewrite-'));
+    const dir = tempDir();
     const own = ['port 0', `unixsocket ${join(dir, 'socket')}`, `dir ${dir}`].join('\n');
     const path = join(dir, 'redis.conf');
     const run = async (start: () => Promise<() => Promise<unknown>>): Promise<string[]> => {
@@ -49,6 +49,5 @@ describe('CONFIG REWRITE', () => {
       return () => node.close();
     });
     expect(ours).toEqual(theirs);
-    rmSync(dir, { recursive: true, force: true });
   });
 });

@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { loadConfigText } from '../../../src/node/config/load.ts';
 import { rewriteConfigFile, rewriteConfigText } from '../../../src/node/config/rewrite.ts';
 import { ConfigStore } from '../../../src/node/config/store.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { example } from './rewrite.shared.ts';
 
 function rewritten(text: string, change: (store: ConfigStore) => void): string {
@@ -77,7 +77,7 @@ latency-tracking-info-percentiles 50 99 99.9
   });
 
   it('replaces the file atomically and leaves no temporary file', () => {
-    const dir = mkdtempSync(join(tmpdir(), 'trib-rewrite-'));
+    const dir = tempDir();
     const path = join(dir, 'redis.conf');
     writeFileSync(path, 'timeout 3\n');
     const store = new ConfigStore();
@@ -86,6 +86,5 @@ latency-tracking-info-percentiles 50 99 99.9
     expect(readFileSync(path, 'latin1')).toContain('timeout 4\n');
     expect(readdirSync(dir)).toEqual(['redis.conf']);
     expect(() => rewriteConfigFile(join(dir, 'none', 'redis.conf'), store, [], 'abc')).toThrow('ENOENT');
-    rmSync(dir, { recursive: true, force: true });
   });
 });

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Database } from '../../../src/node/keyspace/database.ts';
@@ -10,6 +7,7 @@ import { typeOf } from '../../../src/node/keyspace/types/types.ts';
 import type { Value } from '../../../src/node/keyspace/value.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 /** Memory of a fresh copy of the value. */
@@ -162,7 +160,7 @@ const anyCommands = fc
 describe('memory of keys', () => {
   let node: RunningNode;
   let client: RawConnection;
-  const folder = mkdtempSync(join(tmpdir(), 'trib-memory-'));
+  const folder = tempDir();
   beforeAll(async () => {
     node = await startNode({
       anyPort: true,
@@ -173,7 +171,6 @@ describe('memory of keys', () => {
   afterAll(async () => {
     client.close();
     await node.close();
-    rmSync(folder, { recursive: true });
   });
 
   it('is correct after any sequence of commands', async () => {

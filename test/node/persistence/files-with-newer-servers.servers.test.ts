@@ -1,41 +1,30 @@
 /** Files that bundled nodes share with Redis 8 and Valkey 9, with hash fields that expire. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+import { beforeEach, describe, expect, it } from 'vitest';
 import { loadAllTypes } from '../../helpers/data/all-types.ts';
 import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import {
+  type Standalone,
+  type StandaloneEngine,
+  shutDown,
+  startLoaded,
+} from '../../helpers/servers/standalone.ts';
 
 const releases = { 'redis-8': 'redis-8.0', 'valkey-9': 'valkey-9.1' } as const;
 
 describeOn(['redis-8', 'valkey-9'], (engine) => {
   let dir = '';
-  const running: Standalone[] = [];
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-shared-'));
-  });
-  afterEach(async () => {
-    for (const server of running.splice(0)) await server.stop();
-    rmSync(dir, { recursive: true, force: true });
+    dir = tempDir();
   });
 
-  const start = async (which: StandaloneEngine, directives: readonly string[]): Promise<Standalone> => {
+  const start = (which: StandaloneEngine, directives: readonly string[]): Promise<Standalone> => {
     const own = which === 'bundled' ? ['--compatibility', releases[engine]] : [];
-    const server = await startStandalone(which, ['--dir', dir, ...own, ...directives]);
-    running.push(server);
-    await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
-    return server;
-  };
-
-  const stop = async (server: Standalone): Promise<void> => {
-    running.splice(running.indexOf(server), 1);
-    // SHUTDOWN closes the connection instead of replying.
-    await server.client.call('SHUTDOWN', 'NOSAVE').catch(() => undefined);
-    await server.stop();
+    return startLoaded(which, '--dir', dir, ...own, ...directives);
   };
 
   const pairs = [
@@ -49,7 +38,7 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
     await loadAllTypes(writer.client, 60, LATER, 1);
     await run(writer.client, [...hashesWithTimes, ['SAVE']]);
     const expected = await readData([writer.port]);
-    await stop(writer);
+    await shutDown(writer);
     const reader = await start(to, []);
     expect(await readData([reader.port])).toEqual(expected);
   });
@@ -65,12 +54,12 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
       await run(writer.client, writesWithTimes);
       await until(async () => (await writer.client.text('EXISTS', 'gone')) === '0', 'the hash to expire');
       const expected = await readData([writer.port]);
-      await stop(writer);
+      await shutDown(writer);
       const reader = await start(to, directives);
       const found = await readData([reader.port]);
       expect(found).toEqual(expected);
       await run(reader.client, [['HSETEX', 'more', 'PXAT', LATER, 'FIELDS', 1, 'a', 1]]);
-      await stop(reader);
+      await shutDown(reader);
       const last = await start(from, directives);
       expect(await last.client.text('HPEXPIRETIME', 'more', 'FIELDS', 1, 'a')).toBe(String(LATER));
     });

@@ -1,28 +1,21 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { allTypeCommands } from '../../helpers/data/all-types.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { needs } from '../../helpers/servers/engines.ts';
-import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
+import { type Standalone, type StandaloneEngine, startForTest } from '../../helpers/servers/standalone.ts';
 
 const IN_AN_HOUR = 3_600_000;
 
 describe('RDB files shared with redis-server', needs('redis-server'), () => {
   let dir = '';
-  const running: Standalone[] = [];
   const file = (): string => join(dir, 'dump.rdb');
   const digestOf = (server: Standalone): Promise<string> => server.client.text('DEBUG', 'DIGEST');
 
-  async function start(
-    engine: 'redis-server' | 'bundled',
-    directives: readonly string[] = [],
-  ): Promise<Standalone> {
-    const server = await startStandalone(engine, ['--dir', dir, ...directives]);
-    running.push(server);
-    return server;
-  }
+  const start = (engine: StandaloneEngine, directives: readonly string[] = []): Promise<Standalone> =>
+    startForTest(engine, '--dir', dir, ...directives);
 
   /** Writes keys of every type. */
   async function fill({ client }: Standalone, seed: number): Promise<void> {
@@ -37,11 +30,7 @@ describe('RDB files shared with redis-server', needs('redis-server'), () => {
   }
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-rdb-'));
-  });
-  afterEach(async () => {
-    await Promise.all(running.splice(0).map((server) => server.stop()));
-    rmSync(dir, { recursive: true, force: true });
+    dir = tempDir();
   });
 
   it.each([

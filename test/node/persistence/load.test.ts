@@ -1,12 +1,12 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -35,9 +35,8 @@ describe('loading an RDB file', () => {
   const file = (): string => join(dir, 'dump.rdb');
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-load-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
   /** Returns the log and the error of a start that must fail. */
   async function failingStart(

@@ -1,8 +1,9 @@
 /** What the tests of newer-files.*test.ts share. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach } from 'vitest';
+import { beforeEach } from 'vitest';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 
 export let dir = '';
 
@@ -10,7 +11,6 @@ export const put = (file: Buffer): void => writeFileSync(join(dir, 'dump.rdb'), 
 
 export function useSetUp(): void {
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-newer-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 }

@@ -14,30 +14,26 @@ describe('loading files of newer servers', () => {
 
   it.each(['redis8', 'valkey9'] as const)('loads every type, functions and databases: %s', async (name) => {
     put(recordedFile(name));
-    const node = await startStandalone('bundled', ['--dir', dir]);
-    try {
-      const values = [...(await readData([node.port]))].map(([key, { value, expireAtMs }]) => [
-        key,
-        value.split('\n').slice(0, 3).join(' '),
-        expireAtMs,
-      ]);
-      expect(values.sort()).toEqual([
-        ['h', 'hash [["f","v"]]', -1],
-        ['i', 'set [["1"],["2"]]', -1],
-        ['l', 'list ["a","b"]', -1],
-        ['m', 'set [["x"],["y"]]', -1],
-        ['n', 'string "12"', LATER],
-        ['s', 'string "text"', -1],
-        ['x', 'stream [["1-1",["f","v"]]] 1', -1],
-        ['z', 'zset ["a","1.5"]', -1],
-      ]);
-      expect(await node.client.text('XPENDING', 'x', 'g')).toBe('1,1-1,1-1,c,1');
-      expect(await node.client.text('FCALL', 'f', 0)).toBe('1');
-      await node.client.text('SELECT', 2);
-      expect(await node.client.text('GET', 'elsewhere')).toBe('2');
-    } finally {
-      await node.stop();
-    }
+    await using node = await startStandalone('bundled', ['--dir', dir]);
+    const values = [...(await readData([node.port]))].map(([key, { value, expireAtMs }]) => [
+      key,
+      value.split('\n').slice(0, 3).join(' '),
+      expireAtMs,
+    ]);
+    expect(values.sort()).toEqual([
+      ['h', 'hash [["f","v"]]', -1],
+      ['i', 'set [["1"],["2"]]', -1],
+      ['l', 'list ["a","b"]', -1],
+      ['m', 'set [["x"],["y"]]', -1],
+      ['n', 'string "12"', LATER],
+      ['s', 'string "text"', -1],
+      ['x', 'stream [["1-1",["f","v"]]] 1', -1],
+      ['z', 'zset ["a","1.5"]', -1],
+    ]);
+    expect(await node.client.text('XPENDING', 'x', 'g')).toBe('1,1-1,1-1,c,1');
+    expect(await node.client.text('FCALL', 'f', 0)).toBe('1');
+    await node.client.text('SELECT', 2);
+    expect(await node.client.text('GET', 'elsewhere')).toBe('2');
   });
 
   it('loads an append only file with a base of Valkey 9', async () => {

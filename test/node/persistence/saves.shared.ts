@@ -1,8 +1,8 @@
 /** What the tests of saves.*test.ts share. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -14,11 +14,8 @@ export const saved = (): Promise<void> =>
 
 export function useSetUp(): void {
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-saves-'));
+    dir = tempDir();
     node = await startStandalone('bundled', ['--dir', dir]);
   });
-  afterEach(async () => {
-    await node.stop();
-    rmSync(dir, { recursive: true, force: true });
-  });
+  afterEach(() => node.stop());
 }

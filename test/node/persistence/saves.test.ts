@@ -77,30 +77,24 @@ describe('saves', () => {
   });
 
   it('that fail make a replica exit on the next write of its master, unless replica-ignore-disk-write-errors is set', async () => {
-    const master = await startStandalone('bundled');
-    try {
-      const { client } = node;
-      await client.text('CONFIG', 'SET', 'replica-ignore-disk-write-errors', 'yes');
-      await client.text('REPLICAOF', '127.0.0.1', master.port);
-      await until(async () => (await node.info('master_link_status')) === 'up', 'the link');
-      // The full sync may have left a file.
-      rmSync(file(), { force: true });
-      mkdirSync(file());
-      await client.text('CONFIG', 'SET', 'save', '3600 1');
-      await client.text('BGSAVE');
-      await saved();
-      await master.client.text('SET', 'a', '1');
-      await until(async () => (await client.text('EXISTS', 'a')) === '1', 'the write');
-      expect(node.log.join('\n')).toContain(
-        'Replica is applying a command even though it is unable to write',
-      );
-      await client.text('CONFIG', 'SET', 'replica-ignore-disk-write-errors', 'no');
-      await master.client.text('SET', 'a', '2');
-      expect(await node.node?.ended).toBe(1);
-      expect(node.log.at(-1)).toContain('Replica was unable to write command to disk.');
-    } finally {
-      await master.stop();
-    }
+    await using master = await startStandalone('bundled');
+    const { client } = node;
+    await client.text('CONFIG', 'SET', 'replica-ignore-disk-write-errors', 'yes');
+    await client.text('REPLICAOF', '127.0.0.1', master.port);
+    await until(async () => (await node.info('master_link_status')) === 'up', 'the link');
+    // The full sync may have left a file.
+    rmSync(file(), { force: true });
+    mkdirSync(file());
+    await client.text('CONFIG', 'SET', 'save', '3600 1');
+    await client.text('BGSAVE');
+    await saved();
+    await master.client.text('SET', 'a', '1');
+    await until(async () => (await client.text('EXISTS', 'a')) === '1', 'the write');
+    expect(node.log.join('\n')).toContain('Replica is applying a command even though it is unable to write');
+    await client.text('CONFIG', 'SET', 'replica-ignore-disk-write-errors', 'no');
+    await master.client.text('SET', 'a', '2');
+    expect(await node.node?.ended).toBe(1);
+    expect(node.log.at(-1)).toContain('Replica was unable to write command to disk.');
   });
 
   it('can be loaded with DEBUG RELOAD', async () => {

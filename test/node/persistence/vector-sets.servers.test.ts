@@ -1,11 +1,13 @@
 /** Vector sets in files, payloads and replication, shared by bundled nodes and Redis 8. */
+
 import { expect, it } from 'vitest';
 import { run } from '../../helpers/data/expiring-hashes.ts';
 import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import type { Standalone } from '../../helpers/servers/standalone.ts';
-import { dir, start, stop, useSetUp } from './vector-sets.shared.ts';
+import { shutDown } from '../../helpers/servers/standalone.ts';
+import { dir, start, useSetUp } from './vector-sets.shared.ts';
 
 useSetUp();
 
@@ -24,7 +26,7 @@ describeOn(['redis-8'], (engine) => {
     await addVectorSets(writer.client);
     await run(writer.client, [['SAVE']]);
     const expected = await readVectorSets(writer.client, true);
-    await stop(writer);
+    await shutDown(writer);
     const reader = await start(to, '--dir', dir);
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
     await addVectorSets(reader.client);
@@ -50,7 +52,7 @@ describeOn(['redis-8'], (engine) => {
     ]);
     await run(writer.client, [['VADD', 'full', 'VALUES', 20, ...Array(20).fill(1), 'e1', 'NOQUANT']]);
     const expected = await readVectorSets(writer.client, false);
-    await stop(writer);
+    await shutDown(writer);
     const reader = await start(to, ...directives);
     expect(await readVectorSets(reader.client, false)).toEqual(expected);
     expect(await reader.client.text('VGETATTR', 'new', 'a')).toBe('{}');

@@ -1,11 +1,13 @@
 /** Vector sets in files, payloads and replication, shared by bundled nodes and Redis 8. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { run } from '../../helpers/data/expiring-hashes.ts';
 import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { dir, start, stop, useSetUp } from './vector-sets.shared.ts';
+import { shutDown } from '../../helpers/servers/standalone.ts';
+import { dir, start, useSetUp } from './vector-sets.shared.ts';
 
 useSetUp();
 
@@ -17,7 +19,7 @@ describe('vector sets of a bundled node', () => {
     await run(writer.client, [['BGREWRITEAOF']]);
     await until(async () => (await writer.info('aof_rewrite_in_progress')) === '0', 'the rewrite');
     const expected = await readVectorSets(writer.client, true);
-    await stop(writer);
+    await shutDown(writer);
     const reader = await start('bundled', ...directives);
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
   });
@@ -35,7 +37,7 @@ describe('vector sets of a bundled node', () => {
       ]),
     );
     await until(async () => (await writer.info('rdb_bgsave_in_progress')) === '0', 'the save');
-    await stop(writer);
+    await shutDown(writer);
     const reader = await start('bundled', '--dir', dir);
     expect(await readVectorSets(reader.client, true)).toEqual(expected);
   });

@@ -1,8 +1,8 @@
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WriteError, writingFile } from '../../../src/node/persistence/write-file.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 
 describe('writingFile', () => {
   let dir = '';
@@ -11,12 +11,11 @@ describe('writingFile', () => {
   const pieces = [Buffer.from('new '), Buffer.from('content')];
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-write-'));
+    dir = tempDir();
     writeFileSync(target(), 'old content');
   });
   afterEach(() => {
     chmodSync(dir, 0o700);
-    rmSync(dir, { recursive: true, force: true });
   });
 
   it('replaces the target in the last step', () => {

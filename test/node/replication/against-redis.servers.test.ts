@@ -1,6 +1,6 @@
 /** Replication between bundled nodes and redis-server, in both directions, while clients write. */
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/clients/write-traffic.ts';
@@ -11,22 +11,10 @@ import {
   differences,
   type Standalone,
   type StandaloneEngine,
-  startStandalone,
+  startUndelayed,
 } from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
-let running: Standalone[] = [];
-
-afterEach(async () => {
-  for (const server of running) await server.stop();
-  running = [];
-});
-
-async function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone(engine, ['--repl-diskless-sync-delay', '0', ...directives]);
-  running.push(server);
-  return server;
-}
 
 async function fill(client: RawConnection, random: Random, count: number): Promise<void> {
   for (let at = 0; at < count; at += 500)
@@ -71,8 +59,8 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
 describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, replicaEngine) => {
   it(`syncs while clients write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
-    const master = await start(masterEngine);
-    const replica = await start(replicaEngine);
+    const master = await startUndelayed(masterEngine);
+    const replica = await startUndelayed(replicaEngine);
     await fill(master.client, random, 20_000);
     await replica.client.text('SET', 'from before', 'must go');
     const stop = startTraffic(master.client, random);
@@ -92,8 +80,8 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
 
   it('resumes with a partial sync after a lost link', needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
-    const master = await start(masterEngine);
-    const replica = await start(replicaEngine);
+    const master = await startUndelayed(masterEngine);
+    const replica = await startUndelayed(replicaEngine);
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
     await linkUp(replica);
     const stop = startTraffic(master.client, random);
@@ -110,8 +98,8 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
   });
 
   it('WAIT counts acknowledgements', needs(masterEngine, replicaEngine), async () => {
-    const master = await start(masterEngine);
-    const replica = await start(replicaEngine);
+    const master = await startUndelayed(masterEngine);
+    const replica = await startUndelayed(replicaEngine);
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
     await linkUp(replica);
     for (let i = 0; i < 5; i++) {
@@ -128,7 +116,10 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     const random = seededRandom(seed + 1);
     // Nothing may be added to the stream between the comparison of the offsets and the swap.
     const quiet = ['--repl-ping-replica-period', '1000'];
-    const [master, replica] = [await start(masterEngine, ...quiet), await start(replicaEngine, ...quiet)];
+    const [master, replica] = [
+      await startUndelayed(masterEngine, ...quiet),
+      await startUndelayed(replicaEngine, ...quiet),
+    ];
     await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
     await fill(master.client, random, 1000);
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
@@ -150,9 +141,9 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
   });
 
   it('supports masterauth and does not log the password', needs(masterEngine, replicaEngine), async () => {
-    const master = await start(masterEngine, '--requirepass', 'se cret');
+    const master = await startUndelayed(masterEngine, '--requirepass', 'se cret');
     await master.client.text('AUTH', 'se cret');
-    const replica = await start(replicaEngine, '--masterauth', 'se cret');
+    const replica = await startUndelayed(replicaEngine, '--masterauth', 'se cret');
     await master.client.text('SET', 'a', '1');
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
     await linkUp(replica);
@@ -161,10 +152,10 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
   });
 
   it('supports masteruser with minimal permissions', needs(masterEngine, replicaEngine), async () => {
-    const master = await start(masterEngine);
+    const master = await startUndelayed(masterEngine);
     await master.client.text('ACL', 'SETUSER', 'follower', 'on', '>pass', '+psync', '+replconf', '+ping');
     await master.client.text('ACL', 'SETUSER', 'default', 'resetpass', '>other');
-    const replica = await start(replicaEngine, '--masteruser', 'follower', '--masterauth', 'pass');
+    const replica = await startUndelayed(replicaEngine, '--masteruser', 'follower', '--masterauth', 'pass');
     await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
     await linkUp(replica);
     await master.client.text('SET', 'a', '1');
@@ -183,8 +174,8 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     'the replica keeps an expired key until the master sends DEL',
     needs(masterEngine, replicaEngine),
     async () => {
-      const master = await start(masterEngine);
-      const replica = await start(replicaEngine);
+      const master = await startUndelayed(masterEngine);
+      const replica = await startUndelayed(replicaEngine);
       await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
       await linkUp(replica);
       await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
@@ -210,7 +201,11 @@ describe.each(
     needs(first, second, third),
     async () => {
       const random = seededRandom(seed + 2);
-      const [top, middle, bottom] = [await start(first), await start(second), await start(third)];
+      const [top, middle, bottom] = [
+        await startUndelayed(first),
+        await startUndelayed(second),
+        await startUndelayed(third),
+      ];
       await fill(top.client, random, 1000);
       await middle.client.text('REPLICAOF', '127.0.0.1', top.port);
       await linkUp(middle);

@@ -3,33 +3,22 @@
  * partial syncs must suffice.
  */
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
-import { type CuttableLink, cuttableLink } from '../../helpers/faults/cuttable-link.ts';
+import { forward, type Listener, listen } from '../../helpers/fakes/listen.ts';
 import { needs, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { type Standalone, type StandaloneEngine, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 20261217);
 const CUTS = 4;
 
-const closers: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
-
-async function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone(engine, ['--repl-diskless-sync-delay', '0', ...directives]);
-  closers.push(() => server.stop());
-  return server;
-}
-
 /** Makes the replica connect to the master through a proxy that can cut the connection. */
-async function follow(replica: Standalone, master: Standalone): Promise<CuttableLink> {
-  const link = await cuttableLink(master.port);
-  closers.push(() => link.close());
+async function follow(replica: Standalone, master: Standalone): Promise<Listener> {
+  const link = await listen((socket) => forward(socket, master.port));
+  onTestFinished(link.stop);
   await replica.client.text('REPLICAOF', '127.0.0.1', link.port);
   return link;
 }
@@ -85,14 +74,14 @@ describe.each(pairs.filter((pair) => pair.some(runsSlowTests)))(
       needs(masterEngine, replicaEngine),
       async (sync, load) => {
         const random = seededRandom(seed);
-        const master = await start(
+        const master = await startUndelayed(
           masterEngine,
           '--repl-backlog-size',
           '100mb',
           '--repl-diskless-sync',
           sync,
         );
-        const replica = await start(replicaEngine, '--repl-diskless-load', load);
+        const replica = await startUndelayed(replicaEngine, '--repl-diskless-load', load);
         await master.client.text('DEBUG', 'POPULATE', 20_000, 'filled', 200);
         const stop = startTraffic(master.client, random, anyWrite);
         const link = await follow(replica, master);
@@ -105,9 +94,9 @@ describe.each(pairs.filter((pair) => pair.some(runsSlowTests)))(
         const fullSyncs = Number(await master.info('sync_full'));
         for (let cut = 0; cut < CUTS; cut++) {
           await sleep(random.below(80));
-          const before = link.connections;
+          const before = link.connections();
           link.cut();
-          await until(async () => link.connections > before && (await isUp(replica)), 'the link again');
+          await until(async () => link.connections() > before && (await isUp(replica)), 'the link again');
         }
         expect(await stop()).toBeGreaterThan(0);
         await expectSame(master, replica);
@@ -126,9 +115,9 @@ describe.each([
   it(`survives cuts of either link (seed ${seed})`, needs(first, second, third), async () => {
     const random = seededRandom(seed + 1);
     const more = ['--repl-backlog-size', '100mb'];
-    const top = await start(first, ...more);
-    const middle = await start(second, ...more);
-    const bottom = await start(third, ...more);
+    const top = await startUndelayed(first, ...more);
+    const middle = await startUndelayed(second, ...more);
+    const bottom = await startUndelayed(third, ...more);
     await top.client.text('DEBUG', 'POPULATE', 2000, 'filled', 100);
     const stop = startTraffic(top.client, random, anyWrite);
     const links = [await follow(middle, top)];

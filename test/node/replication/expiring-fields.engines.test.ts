@@ -1,25 +1,13 @@
 /** Replicas of a bundled node stay equal while hash fields expire between the writes of clients. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { startForTest } from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
-let running: Standalone[] = [];
 simulated();
-
-afterEach(async () => {
-  for (const server of running) await server.stop();
-  running = [];
-});
-
-async function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone(engine, directives);
-  running.push(server);
-  return server;
-}
 
 /**
  * Any write, mostly of hash fields that expire within 3 ms. A replica of Redis 8 deletes a field as soon as it receives
@@ -58,8 +46,8 @@ function anyWrite(random: Random, keeps: boolean): (string | number)[] {
 
 describeOn(['bundled', 'redis-8', 'valkey-9'], (engine) => {
   it('a replica has the same fields at the end', async () => {
-    const master = await start('bundled', '--hz', '100');
-    const replica = await start(engine, '--replicaof', `127.0.0.1 ${master.port}`);
+    const master = await startForTest('bundled', '--hz', '100');
+    const replica = await startForTest(engine, '--replicaof', `127.0.0.1 ${master.port}`);
     await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
     await master.client.text('RPUSH', 'list', 'h0', 'h1', 'h2', 'h3', 'h4');
     const random = seededRandom(1);

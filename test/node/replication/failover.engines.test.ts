@@ -1,27 +1,17 @@
 /** FAILOVER between bundled nodes and redis-server: no write is lost, and a partial sync suffices. */
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite } from '../../helpers/clients/write-traffic.ts';
 import { inTier, needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { type Standalone, type StandaloneEngine, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
-const closers: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
-
-async function start(engine: StandaloneEngine): Promise<Standalone> {
-  const server = await startStandalone(engine, ['--repl-diskless-sync-delay', '0']);
-  closers.push(() => server.stop());
-  return server;
-}
 
 async function startPair(engines: readonly [StandaloneEngine, StandaloneEngine]) {
-  const [master, replica] = [await start(engines[0]), await start(engines[1])];
+  const [master, replica] = [await startUndelayed(engines[0]), await startUndelayed(engines[1])];
   await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
   await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
   await until(async () => (await master.info('slave0')).includes('state=online'), 'the replica online');
@@ -31,7 +21,7 @@ async function startPair(engines: readonly [StandaloneEngine, StandaloneEngine])
 /** Resolves once the server has stopped responding; the returned `end` resolves when it responds again. */
 async function suspend(server: Standalone, seconds: number): Promise<{ end: Promise<unknown> }> {
   const other = await RawConnection.open(server.port);
-  closers.push(() => other.close());
+  onTestFinished(() => other.close());
   const end = server.client.text('DEBUG', 'SLEEP', seconds);
   const isAwake = async (): Promise<boolean> => {
     const answer = other.text('PING').then(() => true);

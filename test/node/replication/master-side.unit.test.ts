@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
@@ -13,6 +12,7 @@ import { MasterSide, type PsyncRequest } from '../../../src/node/replication/mas
 import { ReplicationStream } from '../../../src/node/replication/stream.ts';
 import { RdbReader } from '../../../src/protocol/rdb/reader.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { testKeyspace } from '../../helpers/fakes/keyspace.ts';
 
 const endOfTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -72,7 +72,7 @@ function setUp(directives: Record<string, string> = {}) {
   for (const [name, value] of Object.entries(directives)) expect(config.set(name, value)).toBeUndefined();
   const random = seededRandom(7);
   const log: string[] = [];
-  folder ??= mkdtempSync(join(tmpdir(), 'trib-test-'));
+  folder ??= tempDir();
   expect(config.set('dir', folder)).toBeUndefined();
   const { clock, databases } = keyspace;
   const saveFile = join(folder, 'dump.rdb');

@@ -1,23 +1,11 @@
 /** Replication of every type between bundled nodes and newer servers, in both directions. */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { loadAllTypes } from '../../helpers/data/all-types.ts';
 import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
-
-let running: Standalone[] = [];
-afterEach(async () => {
-  for (const server of running) await server.stop();
-  running = [];
-});
-
-async function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone(engine, ['--repl-diskless-sync-delay', '0', ...directives]);
-  running.push(server);
-  return server;
-}
+import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 /** Lets one server follow the other, and expects the same data afterwards. */
 async function expectReplicated(
@@ -46,9 +34,9 @@ async function expectReplicated(
 
 describeOn(['valkey-8'], (engine) => {
   it('is refused by a bundled node with hash fields that expire, which logs the reason', async () => {
-    const master = await start('bundled');
+    const master = await startUndelayed('bundled');
     await run(master.client, hashesWithTimes);
-    const replica = await start(engine);
+    const replica = await startUndelayed(engine);
     await run(replica.client, [['REPLICAOF', '127.0.0.1', master.port]]);
     await until(() => master.log.some((line) => line.includes("Can't synchronize replica")), 'the log line');
     expect(await replica.info('master_link_status')).toBe('down');
@@ -61,17 +49,21 @@ describeOn(['redis-server', 'redis-8', 'valkey-8', 'valkey-9'], (engine) => {
   const expiringFields = engine === 'redis-8' || engine === 'valkey-9';
 
   it.each(['yes', 'no'])('a bundled node follows it, with repl-diskless-sync %s', async (diskless) => {
-    const master = await start(engine, '--repl-diskless-sync', diskless);
-    await expectReplicated(master, await start('bundled'), expiringFields);
+    const master = await startUndelayed(engine, '--repl-diskless-sync', diskless);
+    await expectReplicated(master, await startUndelayed('bundled'), expiringFields);
   });
 
   it('a bundled node follows it, and parses the data as they arrive', async () => {
-    const master = await start(engine);
-    await expectReplicated(master, await start('bundled', '--repl-diskless-load', 'swapdb'), expiringFields);
+    const master = await startUndelayed(engine);
+    await expectReplicated(
+      master,
+      await startUndelayed('bundled', '--repl-diskless-load', 'swapdb'),
+      expiringFields,
+    );
   });
 
   it.each(['yes', 'no'])('it follows a bundled node, with repl-diskless-sync %s', async (diskless) => {
-    const master = await start('bundled', '--repl-diskless-sync', diskless);
-    await expectReplicated(master, await start(engine), expiringFields);
+    const master = await startUndelayed('bundled', '--repl-diskless-sync', diskless);
+    await expectReplicated(master, await startUndelayed(engine), expiringFields);
   });
 });

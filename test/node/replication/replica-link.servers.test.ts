@@ -1,24 +1,15 @@
 /** A bundled replica of a faulty master: it keeps its data and retries. */
 
-import { once } from 'node:events';
-import { createServer, type Socket } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import type { Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { Subscriber } from '../../helpers/clients/subscriber.ts';
+import { listen } from '../../helpers/fakes/listen.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
+import { type Standalone, startForTest } from '../../helpers/servers/standalone.ts';
 
-const closers: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
-
-async function start(...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone('bundled', directives);
-  closers.push(() => server.stop());
-  return server;
-}
+const start = (...directives: string[]): Promise<Standalone> => startForTest('bundled', ...directives);
 
 const ID = 'ab'.repeat(20);
 const MARK = '0123456789'.repeat(4);
@@ -46,11 +37,8 @@ interface FakeMaster {
 /** A master that completes the handshake and replies to PSYNC with `answer`, which gets the number of the attempt. */
 async function fakeMaster(answer: (attempt: number, socket: Socket) => void): Promise<FakeMaster> {
   const master: FakeMaster = { port: 0, psyncRequests: [], text: '', socket: undefined };
-  const sockets = new Set<Socket>();
-  const server = createServer((socket) => {
-    sockets.add(socket);
+  const { port, stop } = await listen((socket) => {
     master.socket = socket;
-    socket.on('error', () => socket.destroy());
     socket.on('data', (chunk) => {
       const text = chunk.toString('latin1');
       master.text += text;
@@ -62,14 +50,9 @@ async function fakeMaster(answer: (attempt: number, socket: Socket) => void): Pr
         socket.write('+OK\r\n'.repeat(text.match(/PING|REPLCONF\r\n\$(?!3)/g)?.length ?? 0));
       }
     });
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  closers.push(() => {
-    for (const socket of sockets) socket.destroy();
-    server.close();
   });
-  const address = server.address();
-  return Object.assign(master, { port: address !== null && typeof address === 'object' ? address.port : 0 });
+  onTestFinished(stop);
+  return Object.assign(master, { port });
 }
 
 const full = (rdb: Buffer): Buffer =>
@@ -129,7 +112,7 @@ describe('a replica', () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(10))));
     const replica = await start();
     const reader = await Subscriber.open(replica.port);
-    closers.push(() => reader.close());
+    onTestFinished(() => reader.close());
     await reader.take('$4\r\ndata\r\n', 'HELLO 3', 'SET old data', 'CLIENT TRACKING ON', 'GET old');
     await follow(replica, master);
     await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');

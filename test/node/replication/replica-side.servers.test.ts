@@ -1,13 +1,8 @@
 /** A bundled replica of a faulty master: it keeps its data and retries. */
 
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { needs } from '../../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../../helpers/servers/standalone.ts';
-
-const closers: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
 
 describe('INFO and ROLE', needs('redis-server'), () => {
   const names = (text: string): string[] => text.split('\r\n').map((line) => line.split(':')[0] as string);
@@ -19,11 +14,8 @@ describe('INFO and ROLE', needs('redis-server'), () => {
       ['redis-server', 'bundled'],
       ['bundled', 'redis-server'],
     ] as const) {
-      const [a, b] = [await startOne(one), await startOne(two)];
-      closers.push(
-        () => a.stop(),
-        () => b.stop(),
-      );
+      await using a = await startOne(one);
+      await using b = await startOne(two);
       const same = async (): Promise<void> => {
         expect(names(await a.client.text('INFO', 'replication'))).toEqual(
           names(await b.client.text('INFO', 'replication')),

@@ -1,34 +1,29 @@
 /** A restarted master or replica resumes replication with a partial sync. */
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { inTier, needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import {
+  type Standalone,
+  type StandaloneEngine,
+  startForTest,
+  startUndelayed,
+} from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
-const closers: (() => unknown)[] = [];
 simulated();
-
-afterEach(async () => {
-  for (const close of closers.splice(0).reverse()) await close();
-});
 
 /** A node with its own folder, which can be stopped with SHUTDOWN and restarted. */
 async function restartableNode(...directives: string[]) {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-test-'));
+  const dir = tempDir();
   const [port = 0] = await freePorts(1, systemRandom);
   let node: RunningNode | undefined;
-  closers.push(async () => {
-    await node?.close();
-    rmSync(dir, { recursive: true, force: true });
-  });
+  onTestFinished(() => node?.close());
   const argv = ['--dir', dir, '--port', String(port), '--save', '3600 1', '--repl-diskless-sync-delay', '0'];
   return {
     port,
@@ -37,7 +32,7 @@ async function restartableNode(...directives: string[]) {
       const quiet = ['--repl-ping-replica-period', '1000', '--enable-debug-command', 'yes'];
       node = await startNode({ argv: [...argv, ...quiet, ...directives, ...more] });
       const client = await RawConnection.open(port);
-      closers.push(() => client.close());
+      onTestFinished(() => client.close());
       return client;
     },
     async end(client: RawConnection): Promise<void> {
@@ -52,8 +47,7 @@ const field = async (client: RawConnection, name: string): Promise<string> =>
   new RegExp(`^${name}:(.*)\r$`, 'm').exec(await client.text('INFO', 'everything'))?.[1] ?? '';
 
 async function follower(engine: StandaloneEngine, masterPort: number): Promise<Standalone> {
-  const replica = await startStandalone(engine);
-  closers.push(() => replica.stop());
+  const replica = await startForTest(engine);
   await replica.client.text('REPLICAOF', '127.0.0.1', masterPort);
   await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
   return replica;
@@ -90,8 +84,7 @@ describe.each(inTier(['redis-server', 'bundled'] as const))(
     );
 
     it('a replica continues from the position in its RDB file', needs(engine), async () => {
-      const master = await startStandalone(engine, ['--repl-diskless-sync-delay', '0']);
-      closers.push(() => master.stop());
+      const master = await startUndelayed(engine);
       const restartable = await restartableNode('--replicaof', `127.0.0.1 ${master.port}`);
       let replica = await restartable.start();
       const isUp = async (): Promise<boolean> => (await field(replica, 'master_link_status')) === 'up';

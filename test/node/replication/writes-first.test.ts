@@ -1,16 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'trib-writes-'));
+const dir = tempDir();
 afterEach(() => {
   vi.restoreAllMocks();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 // MIGRATE deletes keys on the source once the target has replied. A target that crashes then must have sent them on.

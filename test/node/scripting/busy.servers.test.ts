@@ -110,16 +110,12 @@ describe('slow scripts', () => {
     const script = "redis.call('incr', 'n') for i = 1, 1e8 do end return redis.call('incr', 'n')";
     const reply = node.client.call('EVAL', script, 0);
     await untilBusy();
-    const replica = await startStandalone('bundled', ['--replicaof', `127.0.0.1 ${node.port}`]);
-    try {
-      expect(String(await reply)).toBe('2');
-      await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
-      await other.text('INCR', 'n');
-      expect(await other.text('WAIT', 1, 10_000)).toBe('1');
-      expect(await replica.client.text('GET', 'n')).toBe('3');
-    } finally {
-      await replica.stop();
-    }
+    await using replica = await startStandalone('bundled', ['--replicaof', `127.0.0.1 ${node.port}`]);
+    expect(String(await reply)).toBe('2');
+    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await other.text('INCR', 'n');
+    expect(await other.text('WAIT', 1, 10_000)).toBe('1');
+    expect(await replica.client.text('GET', 'n')).toBe('3');
   });
 
   it('FUNCTION KILL stops a function', async () => {

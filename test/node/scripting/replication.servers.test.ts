@@ -1,12 +1,7 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { needs } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import {
-  contentsOf,
-  type Standalone,
-  type StandaloneEngine,
-  startStandalone,
-} from '../../helpers/servers/standalone.ts';
+import { contentsOf, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const script = `
   redis.call('set', KEYS[1], ARGV[1])
@@ -20,20 +15,13 @@ const script = `
   return redis.pcall('incr', KEYS[1])`;
 
 describe('replication of scripts by their effects', needs('redis-server'), () => {
-  const servers: Standalone[] = [];
-  afterEach(async () => {
-    for (const server of servers.splice(0)) await server.stop();
-  });
-
   it.each<[StandaloneEngine, StandaloneEngine]>([
     ['bundled', 'redis-server'],
     ['redis-server', 'bundled'],
     ['bundled', 'bundled'],
   ])('from %s to %s', async (masterEngine, replicaEngine) => {
-    const master = await startStandalone(masterEngine, ['--repl-diskless-sync-delay', '0']);
-    servers.push(master);
-    const replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
-    servers.push(replica);
+    await using master = await startStandalone(masterEngine, ['--repl-diskless-sync-delay', '0']);
+    await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
     await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
     const { client } = master;
     for (let i = 0; i < 5; i++) await client.call('EVAL', script, 1, `key ${i}`, `text ${i}`);

@@ -1,13 +1,12 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { startNode } from '../../../src/node/node.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 
 describe('sentinel.conf', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-sentinel-conf-'));
+  const dir = tempDir();
   const file = join(dir, 'sentinel.conf');
-  afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
   const start = (lines: readonly string[], log: string[] = []) => {
     writeFileSync(file, `dir ${dir}\n${lines.join('\n')}\n`);

@@ -1,12 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
 describe('the process of a Sentinel', () => {
@@ -16,7 +16,7 @@ describe('the process of a Sentinel', () => {
   let client: RawConnection | undefined;
 
   beforeEach(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-sentinel-process-'));
+    dir = tempDir();
     [port = 0] = await freePorts(1, systemRandom);
     const lines = [`port ${port}`, `dir ${dir}`, 'sentinel monitor mymaster 127.0.0.1 1 2'];
     writeFileSync(join(dir, 'sentinel.conf'), lines.join('\n'));
@@ -24,7 +24,6 @@ describe('the process of a Sentinel', () => {
   });
   afterEach(async () => {
     await end('SIGKILL');
-    rmSync(dir, { recursive: true, force: true });
   });
 
   /** Starts it under the name redis-sentinel, which replaces the option --sentinel. */

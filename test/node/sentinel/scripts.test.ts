@@ -1,13 +1,12 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { VirtualClock } from '../../../src/core/virtual-clock.ts';
 import { ScriptQueue } from '../../../src/node/sentinel/scripts.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { until } from '../../helpers/servers/servers.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'trib-scripts-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = tempDir();
 
 /** The PATH may have no `sleep`. */
 const sleepLong = `exec '${process.execPath}' -e 'setTimeout(() => {}, 100_000)'`;

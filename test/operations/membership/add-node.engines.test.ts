@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { redisCli, trib } from '../../helpers/programs/run.ts';
+import { expectDone, redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -22,8 +22,7 @@ describeOnRedis7('trib add-node', (redis7) => {
     });
     seed = live.addresses[0] ?? '';
     // Three masters with slots; the second has a replica.
-    const moved = await trib(['del-node', seed, live.idOf(3), '--drain', '--yes']);
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    await expectDone('del-node', seed, live.idOf(3), '--drain', '--yes');
     const replica = ['add-node', live.addresses[3] ?? '', seed, '--replica', '--master-id', live.idOf(1)];
     expect((await trib(replica)).code).toBe(0);
     await live.call(0, 'FUNCTION', 'LOAD', library);
@@ -31,11 +30,8 @@ describeOnRedis7('trib add-node', (redis7) => {
   afterAll(() => live?.stop());
 
   it('adds a master with the functions of the cluster and prints the lines of redis-cli', async () => {
-    const added = await trib(['add-node', live.addresses[4] ?? '', seed]);
-    expect([added.code, added.stderr]).toEqual([0, '']);
-    await expect(withoutNodes(live.normalise(added.stdout))).toMatchFileSnapshot(
-      '../../transcripts/add-node.txt',
-    );
+    const added = await expectDone('add-node', live.addresses[4] ?? '', seed);
+    await expect(withoutNodes(live.normalise(added))).toMatchFileSnapshot('../../transcripts/add-node.txt');
     expect(String(await live.call(4, 'FUNCTION', 'LIST'))).toContain('mylib');
     if (redis7.engine === 'redis-server') expect((await redisCli(['--cluster', 'check', seed])).code).toBe(0);
   });
@@ -60,9 +56,8 @@ describeOnRedis7('trib add-node', (redis7) => {
   });
 
   it('adds a replica to the master with the fewest, or to --master-id', async () => {
-    const chosen = await trib(['add-node', live.addresses[6] ?? '', seed, '--slave']);
-    expect([chosen.code, chosen.stderr]).toEqual([0, '']);
-    await expect(withoutNodes(live.normalise(chosen.stdout))).toMatchFileSnapshot(
+    const chosen = await expectDone('add-node', live.addresses[6] ?? '', seed, '--slave');
+    await expect(withoutNodes(live.normalise(chosen))).toMatchFileSnapshot(
       '../../transcripts/add-node-replica.txt',
     );
     const named = ['add-node', live.addresses[7] ?? '', seed, '--replica', '--master-id', live.idOf(1)];
@@ -80,8 +75,7 @@ describeOnRedis7('trib add-node', (redis7) => {
 
   it('adds a node again that was just removed, and slots can move to it at once', async () => {
     const address = live.addresses[4] ?? '';
-    const removed = await trib(['del-node', seed, address, '--yes']);
-    expect([removed.code, removed.stderr]).toEqual([0, '']);
+    await expectDone('del-node', seed, address, '--yes');
     // A soft reset keeps the functions.
     await live.call(4, 'FUNCTION', 'FLUSH');
     expect((await trib(['add-node', address, seed])).code).toBe(0);

@@ -1,8 +1,8 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeById } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
@@ -10,14 +10,11 @@ import { expectToStay, knows, refusalOf } from './membership.shared.ts';
 
 simulated();
 
-let live: LiveCluster;
-afterEach(() => live?.stop());
-
 describeOnRedis7('trib del-node', (redis7) => {
   if (runsSlowTests(redis7.engine))
     it('assigns the replicas of a removed master to other masters and prints the lines of redis-cli', async () => {
       // Masters 0, 1 and 2 have replicas 3, 4 and 5. Node 6 becomes an empty master with replica 7.
-      live = await startCluster(6, {
+      await using live = await startCluster(6, {
         ...redis7,
         spares: 2,
         replicas: 1,
@@ -48,7 +45,7 @@ describeOnRedis7('trib del-node', (redis7) => {
 
   if (runsSlowTests(redis7.engine))
     it('removes a node that is down, but not one that still owns slots', async () => {
-      live = await startCluster(4, {
+      await using live = await startCluster(4, {
         ...redis7,
         replicas: 0,
         directives: [['cluster-require-full-coverage', 'no']],
@@ -56,9 +53,8 @@ describeOnRedis7('trib del-node', (redis7) => {
       const [seed = ''] = live.addresses;
       expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
       await live.kill(3);
-      const removed = await trib(['del-node', seed, live.idOf(3), '--yes']);
-      expect([removed.code, removed.stderr]).toEqual([0, '']);
-      expect(removed.stdout).not.toContain('CLUSTER RESET');
+      const removed = await expectDone('del-node', seed, live.idOf(3), '--yes');
+      expect(removed).not.toContain('CLUSTER RESET');
       expect(await Promise.all([0, 1, 2].map((index) => knows(live, index, live.idOf(3))))).toEqual([
         false,
         false,
@@ -79,7 +75,7 @@ describeOnRedis7('trib del-node', (redis7) => {
     });
 
   it('refuses data loss and invalid input, and changes nothing', async () => {
-    live = await startCluster(3, { ...redis7, spares: 1 });
+    await using live = await startCluster(3, { ...redis7, spares: 1 });
     const [seed = ''] = live.addresses;
     const refusal = (...words: string[]) => refusalOf(live, [0, 1, 2, 3], words);
     expect(await refusal('del-node', seed, live.idOf(1), '--yes')).toEqual([

@@ -1,24 +1,21 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster, textsOf } from '../../helpers/servers/clusters.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { expectToStay } from './membership.shared.ts';
 
-let live: LiveCluster;
-afterEach(() => live?.stop());
-
 describeOnRedis7(
   'trib del-node',
   (redis7) => {
     it('--drain moves all slots under traffic without losing a write, and reassigns the replica', async () => {
-      live = await startCluster(6, {
+      await using live = await startCluster(6, {
         ...redis7,
         replicas: 1,
         directives: [['cluster-migration-barrier', '100']],
@@ -64,7 +61,7 @@ describeOnRedis7(
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
   it('trib del-node drains and removes a master', async () => {
-    live = await startCluster(4, { engine });
+    await using live = await startCluster(4, { engine });
     const [, seed = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_121, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
@@ -81,8 +78,7 @@ describeOn(allEngines, (engine) => {
     expect(await live.linesOf(0)).toHaveLength(1);
     await expectToStay(live, live.idOf(0), 'away', [1, 2, 3]);
     // It can be added again at once, and stays.
-    const added = await trib(['add-node', live.addresses[0] ?? '', seed]);
-    expect([added.code, added.stderr]).toEqual([0, '']);
+    await expectDone('add-node', live.addresses[0] ?? '', seed);
     await expectToStay(live, `${live.addresses[0]}@`, 'known', [1, 2, 3]);
   });
 });

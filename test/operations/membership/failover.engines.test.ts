@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -31,9 +31,8 @@ describeOnRedis7('trib failover', (redis7) => {
     });
     const [seed = ''] = live.addresses;
     const replica = await replicaOf(0);
-    const done = await trib(['failover', seed, live.addresses[replica] ?? '']);
-    expect([done.code, done.stderr]).toEqual([0, '']);
-    expect(done.stdout).toContain('[OK] The replica is now the master.');
+    const done = await expectDone('failover', seed, live.addresses[replica] ?? '');
+    expect(done).toContain('[OK] The replica is now the master.');
     for (const index of [0, 1, 2, 3, 4, 5]) {
       const lines = String(await live.call(index, 'CLUSTER', 'NODES')).split('\n');
       const lineOf = (at: number): string => lines.find((line) => line.startsWith(live.idOf(at))) ?? '';
@@ -78,8 +77,7 @@ describeOnRedis7('trib failover', (redis7) => {
       const forced = await trib(['failover', seed, live.idOf(one), '--force', '--join-timeout', '1500']);
       expect([forced.code, forced.stderr]).toEqual([6, expect.stringContaining('which is no majority')]);
       for (const replica of [one, two]) {
-        const taken = await trib(['failover', seed, live.idOf(replica), '--takeover']);
-        expect([taken.code, taken.stderr]).toEqual([0, '']);
+        await expectDone('failover', seed, live.idOf(replica), '--takeover');
       }
       const topology = await live.topology(1);
       expect([one, two].map((index) => nodeById(topology, live.idOf(index))?.slotCount)).toEqual([
@@ -90,9 +88,8 @@ describeOnRedis7('trib failover', (redis7) => {
         'service',
       );
       // The dead node can be removed now.
-      const removed = await trib(['del-node', seed, live.idOf(0), '--yes']);
-      expect([removed.code, removed.stderr]).toEqual([0, '']);
-      expect(removed.stdout).toContain('is unreachable. When it returns');
+      const removed = await expectDone('del-node', seed, live.idOf(0), '--yes');
+      expect(removed).toContain('is unreachable. When it returns');
     });
 
   it('--force promotes the replica of a dead master', async () => {
@@ -105,8 +102,7 @@ describeOnRedis7('trib failover', (redis7) => {
     const replica = await replicaOf(0);
     await live.kill(0);
     await until(() => failing(0, 1), 'the master to count as failed');
-    const forced = await trib(['failover', live.addresses[1] ?? '', live.idOf(replica), '--force']);
-    expect([forced.code, forced.stderr]).toEqual([0, '']);
+    await expectDone('failover', live.addresses[1] ?? '', live.idOf(replica), '--force');
     expect(nodeById(await live.topology(1), live.idOf(replica))?.slotCount).toBe(5461);
   });
 });

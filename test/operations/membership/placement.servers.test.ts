@@ -1,12 +1,9 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { slotHolders } from '../../../src/cluster/topology.ts';
 import { trib } from '../../helpers/programs/run.ts';
-import { callOwner, type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { callOwner, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-
-let live: LiveCluster;
-afterEach(() => live?.stop());
 
 /** Only Linux has these loopback addresses by default, so the tests are in the server tier. */
 const hosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
@@ -16,7 +13,7 @@ describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
     engine === 'valkey-9' ? ['availability-zone', ['eu-a', 'eu-b', 'eu-c']] : ['cluster-announce-ip', hosts];
 
   it(`frees a place, and spreads the masters again as check advises: ${setting}`, async () => {
-    live = await startCluster(6, {
+    await using live = await startCluster(6, {
       engine,
       replicas: 1,
       processes: true,

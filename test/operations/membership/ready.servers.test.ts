@@ -1,10 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { startProgram } from '../../helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
@@ -24,9 +24,8 @@ describeOnRedis7('trib set-timeout', (redis7) => {
   it('prints the lines of redis-cli, and reports nodes that cannot save the timeout', async () => {
     live = await startCluster(3, redis7);
     const [seed = ''] = live.addresses;
-    const set = await trib(['set-timeout', seed, '2500']);
-    expect([set.code, set.stderr]).toEqual([0, '']);
-    const lines = live.normalise(set.stdout).split('\n');
+    const set = await expectDone('set-timeout', seed, '2500');
+    const lines = live.normalise(set).split('\n');
     // Nodes reply in any order.
     const isSet = (line: string): boolean => line.startsWith('***');
     const [first = '', ...rest] = lines.filter((line) => !isSet(line));
@@ -75,7 +74,7 @@ describe('trib set-timeout with configuration files', () => {
 
   for (const [title, engine, program] of programs.filter(([, engine]) => isInTier(engine)))
     it(`saves the timeout to the configuration file of a ${title}`, needs(engine), async () => {
-      const dir = mkdtempSync(join(tmpdir(), 'trib-conf-'));
+      const dir = tempDir();
       const [port = 0] = await freePorts(1, systemRandom);
       const file = join(dir, 'node.conf');
       const lines = [
@@ -97,7 +96,6 @@ describe('trib set-timeout with configuration files', () => {
       } finally {
         child.signal('SIGKILL');
         await child.ended;
-        rmSync(dir, { recursive: true, force: true });
       }
     });
 });

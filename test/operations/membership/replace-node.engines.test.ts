@@ -1,10 +1,10 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { trib } from '../../helpers/programs/run.ts';
-import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
+import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { startCluster } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -13,12 +13,9 @@ import { refusalOf } from './membership.shared.ts';
 
 simulated();
 
-let live: LiveCluster;
-afterEach(() => live?.stop());
-
 describeOnRedis7('trib replace-node and drain', (redis7) => {
   it('replaces a master under traffic without losing a write, and its replica follows the new one', async () => {
-    live = await startCluster(6, {
+    await using live = await startCluster(6, {
       ...redis7,
       spares: 2,
       replicas: 1,
@@ -66,7 +63,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
 
   if (runsSlowTests(redis7.engine))
     it('refuses a used new node, an unknown or unreachable old one, and missing arguments', async () => {
-      live = await startCluster(3, {
+      await using live = await startCluster(3, {
         ...redis7,
         spares: 1,
         directives: [['cluster-require-full-coverage', 'no']],
@@ -103,7 +100,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
 
   if (runsSlowTests(redis7.engine))
     it('drain fills up the masters with the fewest slots, and the drained node stays a master', async () => {
-      live = await startCluster(8, {
+      await using live = await startCluster(8, {
         ...redis7,
         replicas: 1,
         directives: [['cluster-migration-barrier', '100']],
@@ -149,13 +146,12 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
 
   if (runsSlowTests(redis7.engine))
     it('drain reports a drained master that became a replica', async () => {
-      live = await startCluster(4, redis7);
+      await using live = await startCluster(4, redis7);
       await live.call(3, 'ACL', 'SETUSER', 'default', '-config');
       const copies = await countCopies(live);
-      const drained = await trib(['drain', live.addresses[0] ?? '', live.idOf(3), '--yes']);
-      expect([drained.code, drained.stderr]).toEqual([0, '']);
-      await copies.expect(1, drained.stdout);
-      expect(live.normalise(drained.stdout)).toMatch(
+      const drained = await expectDone('drain', live.addresses[0] ?? '', live.idOf(3), '--yes');
+      await copies.expect(1, drained);
+      expect(live.normalise(drained)).toMatch(
         /\[NOTE\] 127.0.0.1:7004 became a replica of 127.0.0.1:700\d, which took the last slot of the node/,
       );
     });
@@ -164,14 +160,13 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
 /** The tests above run on Redis 7.0. */
 describeOn(allEngines, (engine) => {
   it('trib replace-node replaces a master under traffic without losing a write', async () => {
-    live = await startCluster(3, { spares: 1, engine });
+    await using live = await startCluster(3, { spares: 1, engine });
     const [, seed = '', , spare = ''] = live.addresses;
     const dataset = makeDataset(500, 20_261_124, Date.now());
     await loadDataset(live.ports[1] ?? 0, dataset);
     const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
     await until(() => traffic.writes > 100, 'traffic');
-    const replaced = await trib(['replace-node', seed, live.idOf(0), spare, '--yes']);
-    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+    await expectDone('replace-node', seed, live.idOf(0), spare, '--yes');
     await expectUndisturbed(traffic);
     await expectNothingLost(live.ports[1] ?? 0, dataset);
     const topology = await live.topology(1);

@@ -72,23 +72,20 @@ describeOn(['redis-server'], () => {
   });
 
   it('other commands say that they need a cluster', async () => {
-    const group = await startGroup({ servers: ['redis-server'], sentinels: ['redis-server'], quorum: 1 });
-    try {
-      const seed = group.at(group.sentinels[0]);
-      for (const words of [
-        ['info', seed],
-        ['slots', seed],
-        ['fix', seed],
-        ['rebalance', seed, '--yes'],
-      ]) {
-        const { code, stderr } = await trib(words);
-        expect([code, stderr]).toEqual([
-          1,
-          expect.stringContaining('is a Sentinel, not a node of a cluster'),
-        ]);
-      }
-    } finally {
-      await group.stop();
+    await using group = await startGroup({
+      servers: ['redis-server'],
+      sentinels: ['redis-server'],
+      quorum: 1,
+    });
+    const seed = group.at(group.sentinels[0]);
+    for (const words of [
+      ['info', seed],
+      ['slots', seed],
+      ['fix', seed],
+      ['rebalance', seed, '--yes'],
+    ]) {
+      const { code, stderr } = await trib(words);
+      expect([code, stderr]).toEqual([1, expect.stringContaining('is a Sentinel, not a node of a cluster')]);
     }
   });
 });

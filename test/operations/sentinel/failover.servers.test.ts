@@ -146,41 +146,33 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
 
 describeOn(['redis-server'], (engine) => {
   it('several masters are all shown, and a failover needs the name of one', async () => {
-    const group = await startGroup({
+    await using group = await startGroup({
       names: ['cache', 'sessions'],
       servers: [engine, engine],
       sentinels: [engine, engine, engine],
     });
-    try {
-      const seed = group.at(group.sentinels[0]);
-      const checked = await trib(['check', seed]);
-      expect([checked.code, checked.stdout]).toEqual([0, expect.stringMatching(/^cache: .*\nsessions: /m)]);
-      const { code, stderr } = await trib(['failover', seed]);
-      expect([code, stderr]).toEqual([
-        2,
-        'The Sentinels watch 2 masters: cache, sessions.\nChoose one with --master NAME.\n',
-      ]);
-      expect((await trib(['failover', seed, '--master', 'sessions'])).code).toBe(0);
-      const { masters } = JSON.parse((await trib(['nodes', seed, '--json'])).stdout);
-      expect(masters.map(({ port }: { port: number }) => port)).toEqual([group.servers[0], group.servers[3]]);
-    } finally {
-      await group.stop();
-    }
+    const seed = group.at(group.sentinels[0]);
+    const checked = await trib(['check', seed]);
+    expect([checked.code, checked.stdout]).toEqual([0, expect.stringMatching(/^cache: .*\nsessions: /m)]);
+    const { code, stderr } = await trib(['failover', seed]);
+    expect([code, stderr]).toEqual([
+      2,
+      'The Sentinels watch 2 masters: cache, sessions.\nChoose one with --master NAME.\n',
+    ]);
+    expect((await trib(['failover', seed, '--master', 'sessions'])).code).toBe(0);
+    const { masters } = JSON.parse((await trib(['nodes', seed, '--json'])).stdout);
+    expect(masters.map(({ port }: { port: number }) => port)).toEqual([group.servers[0], group.servers[3]]);
   });
 });
 
 describeOn(['redis-6'], (engine) => {
   it('warns if the master cannot pause writes', async () => {
-    const group = await startGroup({ servers: [engine, engine], sentinels: [engine, engine, engine] });
-    try {
-      const { code, stdout } = await trib(['failover', group.at(group.sentinels[0])]);
-      expect([code, group.normalise(stdout)]).toEqual([
-        0,
-        expect.stringContaining('[WARNING] Writes to master during the failover may be lost'),
-      ]);
-      expect(await group.call(group.servers[0], 'ROLE')).toMatch(/^slave/);
-    } finally {
-      await group.stop();
-    }
+    await using group = await startGroup({ servers: [engine, engine], sentinels: [engine, engine, engine] });
+    const { code, stdout } = await trib(['failover', group.at(group.sentinels[0])]);
+    expect([code, group.normalise(stdout)]).toEqual([
+      0,
+      expect.stringContaining('[WARNING] Writes to master during the failover may be lost'),
+    ]);
+    expect(await group.call(group.servers[0], 'ROLE')).toMatch(/^slave/);
   });
 });

@@ -37,25 +37,21 @@ describeOn(['redis-server'], (engine) => {
   });
 
   it('trib import finds the master through a Sentinel', async () => {
-    const live = await startCluster(3, { engine: 'redis-server' });
-    try {
-      const master = group.servers[2];
-      for (let number = 0; number < 20; number++) await group.call(master, 'SET', `key:${number}`, 'value');
-      const words = ['import', live.addresses[0] ?? '', '--from', seed, '--yes'];
-      const secret = { env: { TRIB_FROM_AUTH: 'secret' } };
-      const unnamed = await trib(words, secret);
-      expect([unnamed.code, unnamed.stderr]).toEqual([
-        2,
-        'The Sentinels watch 2 masters: cache, sessions.\nChoose one with --from-master NAME.\n',
-      ]);
-      const { code, stdout } = await trib([...words, '--from-master', 'sessions', '--copy'], secret);
-      expect(code).toBe(0);
-      expect(stdout).toContain(`The keys come from ${group.at(master)}, the master of sessions.`);
-      expect(await countKeys(live)).toBe(20);
-      expect(await group.call(master, 'DBSIZE')).toBe('20');
-    } finally {
-      await live.stop();
-    }
+    await using live = await startCluster(3, { engine: 'redis-server' });
+    const master = group.servers[2];
+    for (let number = 0; number < 20; number++) await group.call(master, 'SET', `key:${number}`, 'value');
+    const words = ['import', live.addresses[0] ?? '', '--from', seed, '--yes'];
+    const secret = { env: { TRIB_FROM_AUTH: 'secret' } };
+    const unnamed = await trib(words, secret);
+    expect([unnamed.code, unnamed.stderr]).toEqual([
+      2,
+      'The Sentinels watch 2 masters: cache, sessions.\nChoose one with --from-master NAME.\n',
+    ]);
+    const { code, stdout } = await trib([...words, '--from-master', 'sessions', '--copy'], secret);
+    expect(code).toBe(0);
+    expect(stdout).toContain(`The keys come from ${group.at(master)}, the master of sessions.`);
+    expect(await countKeys(live)).toBe(20);
+    expect(await group.call(master, 'DBSIZE')).toBe('20');
   });
 
   it('trib wait says what is missing', async () => {

@@ -1,13 +1,14 @@
 /** Kills `trib config set`, and finishes it. A sample of the points; `npm run test:long -- settings` has all. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { run, trib, tribScript } from '../../helpers/programs/run.ts';
 import { onAll, valuesOf } from './settings.shared.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'trib-settings-'));
+const dir = tempDir();
 const env = { XDG_STATE_HOME: dir, REDISCLI_AUTH: 'old sesame' };
 const crash = join(import.meta.dirname, '../../helpers/faults/crash-after.mjs');
 let cluster: TestCluster;
@@ -22,10 +23,7 @@ beforeAll(async () => {
   fourth = cluster.nodes.slice(0, 3).sort((a, b) => a.port - b.port)[0] as TestNode;
   await onAll(cluster.nodes, 'PING');
 });
-afterAll(async () => {
-  await cluster.stop();
-  rmSync(dir, { recursive: true });
-});
+afterAll(() => cluster.stop());
 
 const points = (count: number, ...sample: number[]): number[] =>
   process.env['TRIB_CRASH_POINTS'] === 'all' ? Array.from({ length: count }, (_, at) => at + 1) : sample;

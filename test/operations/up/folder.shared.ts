@@ -1,8 +1,9 @@
 /** Gives each test of `trib up` a folder, and stops what the test has left running there. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { trib } from '../../helpers/programs/run.ts';
 
 export let parent: string;
@@ -10,11 +11,10 @@ export let dir: string;
 
 export function useSetUp(): void {
   beforeEach(() => {
-    parent = mkdtempSync(join(tmpdir(), 'trib-test-'));
+    parent = tempDir();
     dir = join(parent, 'cluster');
   });
   afterEach(async () => {
     if (existsSync(dir)) await trib(['down', '--dir', dir, '--purge']);
-    rmSync(parent, { recursive: true, force: true });
   });
 }

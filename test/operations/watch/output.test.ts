@@ -92,23 +92,19 @@ describe('trib watch without a terminal', () => {
 
 describe('load of trib watch', () => {
   it('is a few short commands a second for each node', async () => {
-    const live = await startCluster(3, { engine: 'bundled', version: 'redis-7.0' });
-    try {
-      const connection = await RawConnection.open(live.ports[1] ?? 0);
-      await connection.text('CONFIG', 'RESETSTAT');
-      const { lines } = await watchUntil([live.addresses[0] ?? '', '--json'], ({ length }) => length === 11);
-      const stats = await connection.text('INFO', 'commandstats');
-      connection.close();
-      const callsOf = (name: string): number =>
-        Number(new RegExp(`cmdstat_${name}:calls=(\\d+)`).exec(stats)?.[1] ?? 0);
-      // One survey with three sections of INFO, and one INFO with a few sections each second.
-      expect(lines).toHaveLength(11);
-      expect(callsOf('cluster\\|nodes')).toBeLessThanOrEqual(2);
-      expect(callsOf('info')).toBeLessThanOrEqual(11 + 2 * 3);
-      expect(callsOf('pubsub\\|numsub')).toBeLessThanOrEqual(6);
-    } finally {
-      await live.stop();
-    }
+    await using live = await startCluster(3, { engine: 'bundled', version: 'redis-7.0' });
+    const connection = await RawConnection.open(live.ports[1] ?? 0);
+    await connection.text('CONFIG', 'RESETSTAT');
+    const { lines } = await watchUntil([live.addresses[0] ?? '', '--json'], ({ length }) => length === 11);
+    const stats = await connection.text('INFO', 'commandstats');
+    connection.close();
+    const callsOf = (name: string): number =>
+      Number(new RegExp(`cmdstat_${name}:calls=(\\d+)`).exec(stats)?.[1] ?? 0);
+    // One survey with three sections of INFO, and one INFO with a few sections each second.
+    expect(lines).toHaveLength(11);
+    expect(callsOf('cluster\\|nodes')).toBeLessThanOrEqual(2);
+    expect(callsOf('info')).toBeLessThanOrEqual(11 + 2 * 3);
+    expect(callsOf('pubsub\\|numsub')).toBeLessThanOrEqual(6);
   });
 });
 

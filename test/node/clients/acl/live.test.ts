@@ -1,10 +1,10 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
 const OK = '+OK\r\n';
@@ -17,14 +17,13 @@ describe('ACL users of a running node', () => {
   const clients: TextSocket[] = [];
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-acl-'));
+    dir = tempDir();
     log = [];
   });
   afterEach(async () => {
     for (const client of clients.splice(0)) client.close();
     await node?.close();
     node = undefined;
-    rmSync(dir, { recursive: true, force: true });
   });
 
   /** Stops a running node first. */

@@ -142,33 +142,28 @@ describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
   });
 
   it('cluster-allow-pubsubshard-when-down controls SPUBLISH while the cluster is down', async () => {
-    const lone = await MixedCluster.start(['bundled', 'redis-server']);
-    try {
-      const repliesByServer: string[][] = [];
-      for (const each of lone.members) {
-        const replies: string[] = [];
-        // Most slots stay unassigned.
-        await each.text('CLUSTER', 'ADDSLOTSRANGE', 0, 2000);
-        for (const setting of ['yes', 'no']) {
-          await each.text('CONFIG', 'SET', 'cluster-allow-pubsubshard-when-down', setting);
-          for (const channel of ['{3}', '{1}'])
-            replies.push(String(await each.call('SPUBLISH', channel, 'x')));
-        }
-        replies.push(String(await each.call('PUBLISH', 'a', 'x')));
-        repliesByServer.push(replies);
+    await using lone = await MixedCluster.start(['bundled', 'redis-server']);
+    const repliesByServer: string[][] = [];
+    for (const each of lone.members) {
+      const replies: string[] = [];
+      // Most slots stay unassigned.
+      await each.text('CLUSTER', 'ADDSLOTSRANGE', 0, 2000);
+      for (const setting of ['yes', 'no']) {
+        await each.text('CONFIG', 'SET', 'cluster-allow-pubsubshard-when-down', setting);
+        for (const channel of ['{3}', '{1}']) replies.push(String(await each.call('SPUBLISH', channel, 'x')));
       }
-      const unserved = 'ReplyError: CLUSTERDOWN Hash slot not served';
-      expect(repliesByServer[1]).toEqual([
-        '0',
-        unserved,
-        'ReplyError: CLUSTERDOWN The cluster is down',
-        unserved,
-        '0',
-      ]);
-      expect(repliesByServer[0]).toEqual(repliesByServer[1]);
-    } finally {
-      await lone.stop();
+      replies.push(String(await each.call('PUBLISH', 'a', 'x')));
+      repliesByServer.push(replies);
     }
+    const unserved = 'ReplyError: CLUSTERDOWN Hash slot not served';
+    expect(repliesByServer[1]).toEqual([
+      '0',
+      unserved,
+      'ReplyError: CLUSTERDOWN The cluster is down',
+      unserved,
+      '0',
+    ]);
+    expect(repliesByServer[0]).toEqual(repliesByServer[1]);
   });
 
   it('a replica that moves to another master ends the subscriptions to its old shard', async () => {

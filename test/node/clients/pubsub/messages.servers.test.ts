@@ -50,18 +50,14 @@ describe('messages to subscribers', needs('redis-server'), () => {
   const pair = usePair();
 
   async function outputOf(server: Standalone, resp: 2 | 3, scene: (typeof scenes)[string]): Promise<string> {
-    const subscriber = await Subscriber.open(server.port);
-    try {
-      const hello = resp === 3 ? ['HELLO 3'] : [];
-      await subscriber.take('$3\r\nend\r\n', ...hello, ...scene.listens, 'SUBSCRIBE end');
-      await server.client.pipeline(
-        scene.sent.map((command) => wordsOf(command).map((word) => Buffer.from(word, 'latin1'))),
-      );
-      await server.client.call('PUBLISH', 'end', LAST);
-      return await subscriber.take(LAST);
-    } finally {
-      subscriber.close();
-    }
+    using subscriber = await Subscriber.open(server.port);
+    const hello = resp === 3 ? ['HELLO 3'] : [];
+    await subscriber.take('$3\r\nend\r\n', ...hello, ...scene.listens, 'SUBSCRIBE end');
+    await server.client.pipeline(
+      scene.sent.map((command) => wordsOf(command).map((word) => Buffer.from(word, 'latin1'))),
+    );
+    await server.client.call('PUBLISH', 'end', LAST);
+    return await subscriber.take(LAST);
   }
 
   describe.each([2, 3] as const)('with RESP%i', (resp) => {
@@ -77,16 +73,12 @@ describe('messages to subscribers', needs('redis-server'), () => {
 
   it('a RESP3 subscriber can run all commands, and receives its own message before the reply', async () => {
     const talk = async (server: Standalone): Promise<string> => {
-      const client = await Subscriber.open(server.port);
-      try {
-        await client.take('$7\r\nmodules\r\n', 'HELLO 3');
-        return await client.take(
-          'end',
-          ...['SUBSCRIBE a', 'PUBLISH a 1', 'SET k v', 'GET k', 'MULTI', 'UNSUBSCRIBE', 'EXEC', 'ECHO end'],
-        );
-      } finally {
-        client.close();
-      }
+      using client = await Subscriber.open(server.port);
+      await client.take('$7\r\nmodules\r\n', 'HELLO 3');
+      return await client.take(
+        'end',
+        ...['SUBSCRIBE a', 'PUBLISH a 1', 'SET k v', 'GET k', 'MULTI', 'UNSUBSCRIBE', 'EXEC', 'ECHO end'],
+      );
     };
     expect(await talk(pair().node)).toBe(await talk(pair().redis));
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { startNodes } from '../start.ts';
 
@@ -11,11 +11,11 @@ describe('failures of nodes among redis-servers', needs('redis-server'), () => {
       ['--cluster-node-timeout', '1000', '--repl-ping-replica-period', '1'],
     );
     const [first, second, third, successor, otherSuccessor] = mixed.members as [
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
     ];
     await mixed.join(0, 1, 2);
     await successor.text('CLUSTER', 'REPLICATE', await third.id());

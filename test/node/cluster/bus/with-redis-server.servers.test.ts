@@ -3,7 +3,7 @@ import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { redisCli } from '../../../helpers/programs/run.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { startNodes } from '../start.ts';
 
@@ -13,10 +13,10 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
   it('forms a cluster that passes redis-cli --cluster check', async () => {
     const mixed = await startNodes(['bundled', 'redis-server', 'bundled', 'redis-server'], soonTimeout);
     const [ours, theirs, oursToo, theirsToo] = mixed.members as [
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
     ];
     await mixed.shareSlots(0, 1, 2);
     await ours.meet(theirs);
@@ -70,10 +70,10 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
       [...soonTimeout, '--repl-ping-replica-period', '1'],
     );
     const [ours, theirs, ourReplica, theirReplica] = mixed.members as [
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
-      (typeof mixed.members)[0],
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
+      ClusterMember,
     ];
     await mixed.join(0, 1);
     await ourReplica.text('CLUSTER', 'REPLICATE', await theirs.id());

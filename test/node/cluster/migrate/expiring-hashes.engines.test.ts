@@ -1,16 +1,9 @@
 /** MIGRATE of hashes whose fields expire: Redis 8 and Valkey 9 each accept only their own format. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { hashesWithTimes, LATER, run } from '../../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../../helpers/data/readable-data.ts';
-import type { TestEngine } from '../../../helpers/servers/engines.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
-
-async function start(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
-  const server = await startStandalone(engine, directives);
-  onTestFinished(() => server.stop());
-  return server;
-}
+import { type Standalone, startForTest } from '../../../helpers/servers/standalone.ts';
 
 const keys = ['plain', 'small', 'large', 'expires', 'string'];
 
@@ -25,8 +18,8 @@ describeOn(['redis-8', 'valkey-9', 'bundled'], (engine) => {
   it.each(['redis-8.0', 'valkey-9.1'])(
     'a bundled node with the format of %s sends them to it',
     async (release) => {
-      const source = await start('bundled', '--compatibility', release);
-      const target = await start(engine);
+      const source = await startForTest('bundled', '--compatibility', release);
+      const target = await startForTest(engine);
       await fill(source);
       const expected = await readData([source.port]);
       expect(await migrate(source, target)).toBe('OK');
@@ -43,8 +36,8 @@ describeOn(['redis-8', 'valkey-9', 'bundled'], (engine) => {
 
 describeOn(['redis-8', 'valkey-9'], (engine) => {
   it('sends them to a bundled node', async () => {
-    const source = await start(engine);
-    const target = await start('bundled');
+    const source = await startForTest(engine);
+    const target = await startForTest('bundled');
     await run(source.client, hashesWithTimes);
     const expected = await readData([source.port]);
     expect(await migrate(source, target)).toBe('OK');
@@ -54,9 +47,9 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
 
 describeOn(['redis-server', 'valkey-8'], (engine) => {
   it('refuses them, and the bundled node keeps them', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     await fill(source);
-    const target = await start(engine);
+    const target = await startForTest(engine);
     await expect(migrate(source, target)).rejects.toThrow(
       'ERR Target instance replied with error: ERR DUMP payload version or checksum are wrong',
     );

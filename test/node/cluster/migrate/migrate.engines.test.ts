@@ -2,10 +2,13 @@
 
 import { describe, expect, it } from 'vitest';
 import { inTier, needs } from '../../../helpers/servers/engines.ts';
-import { contentsOf, differences, type StandaloneEngine } from '../../../helpers/servers/standalone.ts';
-import { messageOf, start, useSetUp } from './migrate.shared.ts';
-
-useSetUp();
+import {
+  contentsOf,
+  differences,
+  type StandaloneEngine,
+  startForTest,
+} from '../../../helpers/servers/standalone.ts';
+import { messageOf } from './migrate.shared.ts';
 
 const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
   ['bundled', 'redis-server'],
@@ -15,7 +18,7 @@ const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
 
 describe.each(inTier(pairs))('MIGRATE from %s to %s', (sourceEngine, targetEngine) => {
   it('moves binary keys with their TTL', needs(sourceEngine, targetEngine), async () => {
-    const [source, target] = [await start(sourceEngine), await start(targetEngine)];
+    const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
     const { client } = source;
     const names: Buffer[] = [];
     for (let i = 0; i < 300; i++) {
@@ -56,7 +59,7 @@ describe.each(inTier(pairs))('MIGRATE from %s to %s', (sourceEngine, targetEngin
     'supports COPY and REPLACE, and keeps keys that the target rejects',
     needs(sourceEngine, targetEngine),
     async () => {
-      const [source, target] = [await start(sourceEngine), await start(targetEngine)];
+      const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
       const migrate = (...args: (string | number)[]) =>
         source.client.call('MIGRATE', '127.0.0.1', target.port, ...args);
       await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
@@ -85,7 +88,10 @@ describe.each(inTier(pairs))('MIGRATE from %s to %s', (sourceEngine, targetEngin
   );
 
   it('supports AUTH and AUTH2', needs(sourceEngine, targetEngine), async () => {
-    const [source, target] = [await start(sourceEngine), await start(targetEngine, '--requirepass', 'pass')];
+    const [source, target] = [
+      await startForTest(sourceEngine),
+      await startForTest(targetEngine, '--requirepass', 'pass'),
+    ];
     const migrate = (...args: (string | number)[]) =>
       source.client.call('MIGRATE', '127.0.0.1', target.port, ...args).then(messageOf);
     await source.client.text('MSET', 'a', '1', 'b', '2');

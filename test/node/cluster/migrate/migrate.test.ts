@@ -1,13 +1,12 @@
 /** MIGRATE between a bundled node and redis-server, and to targets that fail. */
 
-import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
-import { describe, expect, it } from 'vitest';
+import type { Socket } from 'node:net';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
+import { listen } from '../../../helpers/fakes/listen.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { closers, messageOf, start, useSetUp } from './migrate.shared.ts';
-
-useSetUp();
+import { startForTest } from '../../../helpers/servers/standalone.ts';
+import { messageOf } from './migrate.shared.ts';
 
 interface FakeTarget {
   readonly port: number;
@@ -24,37 +23,28 @@ async function fakeTarget(
   const received: string[] = [];
   let connections = 0;
   let last: Socket | undefined;
-  const sockets = new Set<Socket>();
-  const server: Server = createServer((socket) => {
+  const { port, stop } = await listen((socket) => {
     const connection = ++connections;
-    sockets.add(socket);
     last = socket;
-    socket.on('error', () => socket.destroy());
     socket.on('data', (chunk) => {
       received.push(chunk.toString('latin1'));
       const reply = answer(chunk.toString('latin1'), connection);
       if (reply === undefined) socket.destroy();
       else socket.write(reply);
     });
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  closers.push(() => {
-    for (const socket of sockets) socket.destroy();
-    server.close();
   });
-  const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return { port: address.port, received, say: (text) => last?.write(text) };
+  onTestFinished(stop);
+  return { port, received, say: (text) => last?.write(text) };
 }
 
 describe('MIGRATE of a bundled node', () => {
   it('blocks other clients on the keys until they are moved', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     const [reader, writer, transaction, other] = await Promise.all(
       [1, 2, 3, 4].map(async () => {
         const connection = await RawConnection.open(source.port);
-        closers.push(() => connection.close());
+        onTestFinished(() => connection.close());
         return connection;
       }),
     );
@@ -88,7 +78,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('propagates DEL for the accepted keys only', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget((text) =>
       text.startsWith('*2\r\n$6\r\nSELECT') ? '+OK\r\n+OK\r\n-ERR no\r\n+OK\r\n' : '+OK\r\n',
     );
@@ -118,7 +108,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('sends all keys in one batch, and SELECT only if needed', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget((text) =>
       '+OK\r\n'.repeat(text.match(/\$(?:6\r\nSELECT|7\r\nRESTORE)/g)?.length ?? 0),
     );
@@ -143,7 +133,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('retries once if a cached connection is dead', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget((text, connection) =>
       connection === 1 && text.includes('second') ? undefined : '+OK\r\n+OK\r\n',
     );
@@ -154,7 +144,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('deletes only acknowledged keys after a lost connection', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget((text) => (text.includes('RESTORE') ? '+OK\r\n+OK\r\n' : ''));
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     // The target replies to SELECT and the first key only.
@@ -169,7 +159,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('fails if the target does not reply or does not exist', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     expect(messageOf(await source.client.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 50))).toBe(
@@ -182,7 +172,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('closes a connection with unexpected replies', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '+OK\r\n+OK\r\n+OK\r\nwhat else');
     await source.client.text('MSET', 'a', '1', 'b', '2');
     expect(await source.client.text('MIGRATE', '127.0.0.1', target.port, 'a', 0, 1000)).toBe('OK');
@@ -191,7 +181,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('completes after the client has disconnected', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     const gone = await RawConnection.open(source.port);
@@ -205,7 +195,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('keeps keys that changed during the migration, and reports them', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('MSET', 'a', '1', 'b', '2', 'c', '3');
     await source.client.text('SETRANGE', 'd', 2, 'x');
@@ -229,7 +219,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('allows a key to expire during the migration', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     const atMs = Date.now() + 100;
     // One pipeline, so that the key is sent before it expires.
@@ -245,11 +235,11 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('deletes nothing if the node has become a replica', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
     const other = await RawConnection.open(source.port);
-    closers.push(() => other.close());
+    onTestFinished(() => other.close());
     const migration = source.client.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 5000);
     await until(() => target.received.length > 0, 'the key on its way');
     await other.text('REPLICAOF', '127.0.0.1', 1);
@@ -259,7 +249,7 @@ describe('MIGRATE of a bundled node', () => {
   });
 
   it('is rejected inside a transaction', async () => {
-    const source = await start('bundled');
+    const source = await startForTest('bundled');
     await source.client.text('SET', 'a', '1');
     const replies = await source.client.pipeline([
       ['MULTI'],

@@ -7,20 +7,16 @@ import { Crc64 } from '../../../../src/protocol/rdb/crc64.ts';
 describe('RESTORE of an unsupported type', () => {
   it('is rejected and keeps the existing key', async () => {
     const { startStandalone } = await import('../../../helpers/servers/standalone.ts');
-    const server = await startStandalone('bundled');
-    try {
-      await server.client.text('SET', 'a', 'old');
-      // A hash with field expiry and a valid checksum.
-      const content = Buffer.from([24, 1, 1, 97, 10, 0]);
-      const crc = new Crc64().update(content);
-      const payload = new ByteWriter().raw(content).u32le(crc.low).u32le(crc.high).bytes();
-      await expect(server.client.text('RESTORE', 'a', 0, payload, 'REPLACE')).rejects.toThrow(
-        'ERR Bad data format',
-      );
-      expect(await server.client.text('GET', 'a')).toBe('old');
-      expect(server.log.at(-1)).toContain('RESTORE refuses a payload: integrity check failed: ');
-    } finally {
-      await server.stop();
-    }
+    await using server = await startStandalone('bundled');
+    await server.client.text('SET', 'a', 'old');
+    // A hash with field expiry and a valid checksum.
+    const content = Buffer.from([24, 1, 1, 97, 10, 0]);
+    const crc = new Crc64().update(content);
+    const payload = new ByteWriter().raw(content).u32le(crc.low).u32le(crc.high).bytes();
+    await expect(server.client.text('RESTORE', 'a', 0, payload, 'REPLACE')).rejects.toThrow(
+      'ERR Bad data format',
+    );
+    expect(await server.client.text('GET', 'a')).toBe('old');
+    expect(server.log.at(-1)).toContain('RESTORE refuses a payload: integrity check failed: ');
   });
 });

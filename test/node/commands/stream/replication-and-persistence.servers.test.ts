@@ -8,9 +8,7 @@ import { seededRandom } from '../../../../src/core/random.ts';
 import { type Command, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { commandsOf, seed, start, told, useSetUp, write } from './replication-and-persistence.shared.ts';
-
-useSetUp();
+import { commandsOf, seed, start, told, write } from './replication-and-persistence.shared.ts';
 
 describe.each([
   ['redis-server', 'bundled'],

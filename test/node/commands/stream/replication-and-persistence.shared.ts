@@ -1,34 +1,16 @@
-/** What the tests of replication-and-persistence.*test.ts share. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach } from 'vitest';
 import type { Random } from '../../../../src/core/random.ts';
 import {
   type Standalone,
   type StandaloneEngine,
-  startStandalone,
+  startUndelayed,
 } from '../../../helpers/servers/standalone.ts';
 
 export const seed = 20261217;
 export const KEYS = ['s', 't'];
-const closers: (() => unknown)[] = [];
 
-export async function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
-  const dir = mkdtempSync(join(tmpdir(), 'trib-streams-'));
-  const server = await startStandalone(engine, [
-    '--repl-diskless-sync-delay',
-    '0',
-    '--dir',
-    dir,
-    ...(engine === 'bundled' ? ['--compatibility', 'redis-7.0'] : []),
-    ...directives,
-  ]);
-  closers.push(async () => {
-    await server.stop();
-    rmSync(dir, { recursive: true, force: true });
-  });
-  return server;
+export function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
+  const release = engine === 'bundled' ? ['--compatibility', 'redis-7.0'] : [];
+  return startUndelayed(engine, ...release, ...directives);
 }
 
 /** Generates `count` random commands that change streams, with IDs from `first` on. */
@@ -83,10 +65,4 @@ export async function told(server: Standalone, unsent: readonly string[]): Promi
 export async function write(server: Standalone, commands: readonly string[][]): Promise<number> {
   const replies = await server.client.pipeline(commands);
   return replies.filter((reply) => !(reply instanceof Error)).length;
-}
-
-export function useSetUp(): void {
-  afterEach(async () => {
-    for (const close of closers.splice(0).reverse()) await close();
-  });
 }

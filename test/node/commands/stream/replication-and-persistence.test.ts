@@ -6,17 +6,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import {
-  commandsOf,
-  KEYS,
-  seed,
-  start,
-  told,
-  useSetUp,
-  write,
-} from './replication-and-persistence.shared.ts';
-
-useSetUp();
+import { commandsOf, KEYS, seed, start, told, write } from './replication-and-persistence.shared.ts';
 
 describe('streams in append only files', () => {
   it.each(['yes', 'no'])(

@@ -1,18 +1,10 @@
-import {
-  appendFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { NodeStartError, startNode } from '../../../../src/node/node.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
@@ -23,9 +15,8 @@ describe('loading an append only file', () => {
   const file = (name: string): string => join(dir, 'appendonlydir', name);
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-aof-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
   /** Creates files, and a manifest from lines like "name sequence type". */
   function given(manifest: readonly string[], files: Readonly<Record<string, string>>): void {

@@ -1,34 +1,18 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { inTier, needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import {
-  type Standalone,
-  type StandaloneEngine,
-  startStandalone,
-} from '../../../helpers/servers/standalone.ts';
+import { startForTest } from '../../../helpers/servers/standalone.ts';
 
 describe('the append only file of a replica', () => {
-  const running: Standalone[] = [];
-  let dir = '';
-  afterEach(async () => {
-    for (const server of running.splice(0)) await server.stop();
-    rmSync(dir, { recursive: true, force: true });
-  });
-  const start = async (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> => {
-    const server = await startStandalone(engine, directives);
-    running.push(server);
-    return server;
-  };
-
   for (const engine of inTier(['bundled', 'redis-server']))
     it(`is rewritten after a full sync with a ${engine} master`, needs(engine), async () => {
-      dir = mkdtempSync(join(tmpdir(), 'trib-aof-replica-'));
-      const master = await start(engine, '--repl-diskless-sync-delay', '0');
+      const dir = tempDir();
+      const master = await startForTest(engine, '--repl-diskless-sync-delay', '0');
       await master.client.text('SET', 'from the master', '1');
-      const replica = await start('bundled', '--dir', dir, '--appendonly', 'yes');
+      const replica = await startForTest('bundled', '--dir', dir, '--appendonly', 'yes');
       await replica.client.text('SET', 'its own', '1');
       await replica.client.text('REPLICAOF', '127.0.0.1', String(master.port));
       await until(async () => (await replica.info('master_link_status')) === 'up', 'the synchronisation');
@@ -48,7 +32,7 @@ describe('the append only file of a replica', () => {
       expect(increment()).toMatch(/MULTI\r\n\*2\r\n\$6\r\nSELECT\r\n\$1\r\n2\r\n.*EXEC\r\n/s);
       const digest = await master.client.text('DEBUG', 'DIGEST');
       await replica.stop();
-      const alone = await start('bundled', '--dir', dir, '--appendonly', 'yes');
+      const alone = await startForTest('bundled', '--dir', dir, '--appendonly', 'yes');
       expect(await alone.client.text('EXISTS', 'its own')).toBe('0');
       expect(await alone.client.text('DEBUG', 'DIGEST')).toBe(digest);
     });

@@ -1,9 +1,9 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
 
@@ -40,12 +40,9 @@ describe('an AOF rewrite', () => {
   };
 
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-rewrite-'));
+    dir = tempDir();
   });
-  afterEach(async () => {
-    await node.stop();
-    rmSync(dir, { recursive: true, force: true });
-  });
+  afterEach(() => node.stop());
 
   it('saves the data set of its start, and later writes to the increment', async () => {
     await start('--appendonly', 'yes', '--aof-use-rdb-preamble', 'no', '--rdb-key-save-delay', '20000');

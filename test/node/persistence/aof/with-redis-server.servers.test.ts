@@ -1,16 +1,17 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import type { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { allTypeCommands } from '../../../helpers/data/all-types.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import {
   type Standalone,
   type StandaloneEngine,
-  startStandalone,
+  shutDown,
+  startForTest,
+  startLoaded,
 } from '../../../helpers/servers/standalone.ts';
 
 const LATER_MS = Date.now() + 3_600_000;
@@ -37,27 +38,12 @@ const engines: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
 
 describe('append only files shared with redis-server', needs('redis-server'), () => {
   let dir = '';
-  const running: Standalone[] = [];
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-aof-both-'));
-  });
-  afterEach(async () => {
-    for (const server of running.splice(0)) await server.stop();
-    rmSync(dir, { recursive: true, force: true });
+    dir = tempDir();
   });
 
-  const start = async (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> => {
-    const server = await startStandalone(engine, ['--dir', dir, '--appendonly', 'yes', ...directives]);
-    running.push(server);
-    await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
-    return server;
-  };
-  const stop = async (server: Standalone): Promise<void> => {
-    running.splice(running.indexOf(server), 1);
-    // SHUTDOWN closes the connection instead of replying.
-    await server.client.call('SHUTDOWN', 'NOSAVE').catch(() => undefined);
-    await server.stop();
-  };
+  const start = (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> =>
+    startLoaded(engine, '--dir', dir, '--appendonly', 'yes', ...directives);
   const check = (): string => {
     const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
     return execFileSync('redis-check-aof', [manifest], { encoding: 'utf8' });
@@ -75,7 +61,7 @@ describe('append only files shared with redis-server', needs('redis-server'), ()
         await rewritten(one);
         await write(one.client, 2, 40);
         const digest = await one.client.text('DEBUG', 'DIGEST');
-        await stop(one);
+        await shutDown(one);
         expect(check()).toContain('All AOF files and manifest are valid');
 
         const two = await start(reader, '--aof-use-rdb-preamble', preamble);
@@ -83,7 +69,7 @@ describe('append only files shared with redis-server', needs('redis-server'), ()
         await two.client.text('SET', 'of the second', '1');
         await rewritten(two);
         await two.client.text('APPEND', 'of the second', '2');
-        await stop(two);
+        await shutDown(two);
 
         const three = await start(writer);
         expect(await three.client.text('GET', 'of the second')).toBe('12');
@@ -95,11 +81,8 @@ describe('append only files shared with redis-server', needs('redis-server'), ()
   });
 
   it('have the same INFO fields and BGREWRITEAOF replies', async () => {
-    const [ours, theirs] = [
-      await start('bundled'),
-      await startStandalone('redis-server', ['--appendonly', 'yes']),
-    ];
-    running.push(theirs);
+    const ours = await start('bundled');
+    const theirs = await startForTest('redis-server', '--appendonly', 'yes');
     const fields = async ({ client }: Standalone): Promise<string[]> =>
       (await client.text('INFO', 'persistence')).split('\r\n').map((line) => line.split(':')[0] as string);
     expect(await fields(ours)).toEqual(await fields(theirs));

@@ -1,12 +1,12 @@
 /** Runs the same sessions with redis-server's script debugger and the node's, and compares the output. */
 
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { type DebuggedScript, DebuggingClient, type DebugWord } from '../../../helpers/clients/debugging.ts';
 import { type Pair, usePair } from '../../../helpers/compat/compat.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 
 interface Conversation extends DebuggedScript {
@@ -143,7 +143,7 @@ async function transcript(
     if (reply === '') throw new Error(`The connection closed early, after:\n${lines.join('\n')}`);
     lines.push(reply);
   }
-  await client.closed();
+  await client.untilClosed();
   return lines.map((line) => line.replace(/@0x[\da-f]+/g, '@'));
 }
 
@@ -177,13 +177,12 @@ describe('the script debugger compared with redis-server', needs('redis-server')
   describe('redis-cli', () => {
     let dir = '';
     beforeAll(() => {
-      dir = mkdtempSync(join(tmpdir(), 'trib-ldb-'));
+      dir = tempDir();
       writeFileSync(
         join(dir, 'script.lua'),
         "local n = redis.call('incr', KEYS[1])\nredis.breakpoint()\nlocal t = {n, ARGV[1]}\nreturn t\n",
       );
     });
-    afterAll(() => rmSync(dir, { recursive: true }));
 
     it.each(['--ldb', '--ldb-sync-mode'])('%s --eval', async (option) => {
       await fill(pair());

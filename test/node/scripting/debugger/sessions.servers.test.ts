@@ -42,7 +42,7 @@ describe('a debugging session', () => {
     expect(await client.say('r', 'get', 'k')).toContain('"new"');
     expect(await client.say('r', 'lrange', 'list', '0', '-1')).toContain('["a","b","c"]');
     expect(await client.say('c')).toContain('+<endsession>\r\n$-1\r\n');
-    await client.closed();
+    await client.untilClosed();
     expect(await other.text('MGET', 'k', 'free')).toBe('theirs,');
     expect(await other.text('LLEN', 'list')).toBe('2');
     expect(await other.text('SCRIPT', 'EXISTS', 'x')).toBe('0');
@@ -55,7 +55,7 @@ describe('a debugging session', () => {
       session.send('c');
       await other.text('DEBUG', 'SLEEP', 0.2);
       expect([await session.next(), await session.next()]).toEqual(['*1\r\n+<endsession>\r\n', ':42\r\n']);
-      await session.closed();
+      await session.untilClosed();
     }
   });
 
@@ -125,7 +125,7 @@ describe('a debugging session', () => {
   it('covers one script and closes the connection', async () => {
     expect(await client.begin('YES', { body: 'return 1', args: [] })).toContain('Stopped at 1');
     expect(await client.say('c')).toBe('*1\r\n+<endsession>\r\n:1\r\n');
-    await client.closed();
+    await client.untilClosed();
   });
 
   it('in a transaction requires SYNC', async () => {
@@ -174,43 +174,30 @@ describe('a replica', () => {
 
 describe('a node that shuts down', () => {
   it('finishes a script debugged with SYNC first', async () => {
-    const node = await startStandalone('bundled', ['--appendonly', 'yes']);
-    const client = await DebuggingClient.open(node.port);
-    try {
-      await client.begin('SYNC', { body: WRITES, keys: ['k'] });
-      await client.say('s');
-      node.node?.parts.stopping.schedule({ save: false, nosave: false, now: false, force: false });
-      expect(await client.next()).toBe('*1\r\n+<endsession>\r\n');
-      expect(await node.node?.ended).toBe(0);
-    } finally {
-      client.close();
-      await node.stop();
-    }
+    await using node = await startStandalone('bundled', ['--appendonly', 'yes']);
+    using client = await DebuggingClient.open(node.port);
+    await client.begin('SYNC', { body: WRITES, keys: ['k'] });
+    await client.say('s');
+    node.node?.parts.stopping.schedule({ save: false, nosave: false, now: false, force: false });
+    expect(await client.next()).toBe('*1\r\n+<endsession>\r\n');
+    expect(await node.node?.ended).toBe(0);
   });
 });
 
 describe('a script debugged on a copy in a cluster', () => {
   it('can read the cluster state but not change it', async () => {
-    const node = await startStandalone('bundled', ['--cluster-enabled', 'yes']);
-    const client = await DebuggingClient.open(node.port);
-    try {
-      await node.client.text('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
-      await until(
-        async () => (await node.client.text('CLUSTER', 'INFO')).includes('state:ok'),
-        'the cluster',
-      );
-      await node.client.text('SET', 'x', 1);
-      await client.begin('YES', { body: 'return 1', keys: ['x'] });
-      expect(await client.say('r', 'cluster', 'countkeysinslot', '16287')).toContain('<reply> 1');
-      expect(await client.say('r', 'cluster', 'delslots', '1')).toContain('Use SCRIPT DEBUG SYNC');
-      expect(await client.say('r', 'publish', 'a', 'b')).toContain('<reply> 0');
-      expect(await client.say('r', 'incr', 'x')).toContain('<reply> 2');
-      await client.say('c');
-      expect(await node.client.text('GET', 'x')).toBe('1');
-      expect(await node.client.text('CLUSTER', 'INFO')).toContain('cluster_slots_assigned:16384');
-    } finally {
-      client.close();
-      await node.stop();
-    }
+    await using node = await startStandalone('bundled', ['--cluster-enabled', 'yes']);
+    using client = await DebuggingClient.open(node.port);
+    await node.client.text('CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+    await until(async () => (await node.client.text('CLUSTER', 'INFO')).includes('state:ok'), 'the cluster');
+    await node.client.text('SET', 'x', 1);
+    await client.begin('YES', { body: 'return 1', keys: ['x'] });
+    expect(await client.say('r', 'cluster', 'countkeysinslot', '16287')).toContain('<reply> 1');
+    expect(await client.say('r', 'cluster', 'delslots', '1')).toContain('Use SCRIPT DEBUG SYNC');
+    expect(await client.say('r', 'publish', 'a', 'b')).toContain('<reply> 0');
+    expect(await client.say('r', 'incr', 'x')).toContain('<reply> 2');
+    await client.say('c');
+    expect(await node.client.text('GET', 'x')).toBe('1');
+    expect(await node.client.text('CLUSTER', 'INFO')).toContain('cluster_slots_assigned:16384');
   });
 });

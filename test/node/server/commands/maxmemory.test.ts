@@ -54,21 +54,17 @@ describe('memory limits of a node', () => {
   });
 
   it('a replica evicts keys only without replica-ignore-maxmemory', async () => {
-    const replica = await startStandalone('bundled', [
+    await using replica = await startStandalone('bundled', [
       ...['--maxmemory', '1', '--maxmemory-policy', 'allkeys-lru'],
       ...['--replicaof', `127.0.0.1 ${node.port}`, '--repl-diskless-load', 'swapdb'],
     ]);
-    try {
-      await node.client.text('SET', 'key', 'value');
-      await until(async () => (await replica.client.call('GET', 'key'))?.toString() === 'value', 'the key');
-      const [ofMaster, ofReplica] = [node, replica].map((each) => each.node?.parts.databases[0]?.memoryBytes);
-      expect(ofReplica).toBe(ofMaster);
-      expect(await replica.info('evicted_keys')).toBe('0');
-      await replica.client.text('CONFIG', 'SET', 'replica-ignore-maxmemory', 'no');
-      expect(await replica.client.call('GET', 'key')).toBeNull();
-      expect(await replica.info('evicted_keys')).toBe('1');
-    } finally {
-      await replica.stop();
-    }
+    await node.client.text('SET', 'key', 'value');
+    await until(async () => (await replica.client.call('GET', 'key'))?.toString() === 'value', 'the key');
+    const [ofMaster, ofReplica] = [node, replica].map((each) => each.node?.parts.databases[0]?.memoryBytes);
+    expect(ofReplica).toBe(ofMaster);
+    expect(await replica.info('evicted_keys')).toBe('0');
+    await replica.client.text('CONFIG', 'SET', 'replica-ignore-maxmemory', 'no');
+    expect(await replica.client.call('GET', 'key')).toBeNull();
+    expect(await replica.info('evicted_keys')).toBe('1');
   });
 });
