@@ -23,14 +23,13 @@ describeOn(serversAnd('redis-6'), (engine) => {
     });
     first = live.addresses[0] ?? '';
     for (const port of live.ports) {
-      const connection = await RawConnection.open(port);
+      using connection = await RawConnection.open(port);
       await connection.text('AUTH', password);
       // Redis 6.0 has no ACL rules for channels.
       const channels = engine === 'redis-6' ? [] : ['&*'];
       await connection.text('ACL', 'SETUSER', 'bob', 'on', `>${userPassword}`, '~*', ...channels, '+@all');
       await connection.text('ACL', 'SETUSER', 'eve', 'on', `>${userPassword}`, '~*', '+ping');
       if (port === live.ports[0]) for (const key of keys) await connection.text('SET', key, 'value');
-      connection.close();
     }
   });
   afterAll(() => live?.stop());

@@ -116,8 +116,7 @@ describeOn(['valkey-9', 'redis-8.8'], (engine) => {
 
 it('import, restore, sync and verify give way on busy servers only', needs('redis-server'), async () => {
   const live = await start('redis-server');
-  const server = await startStandalone('redis-server', ['--repl-diskless-sync-delay', '0']);
-  onTestFinished(() => server.stop());
+  await using server = await startStandalone('redis-server', ['--repl-diskless-sync-delay', '0']);
   const keys = 30_000;
   await server.client.call('DEBUG', 'POPULATE', keys, 'key', 100);
   await server.client.call('SAVE');

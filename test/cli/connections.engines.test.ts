@@ -12,10 +12,9 @@ simulated();
 describeOnRedis7('connecting to a cluster', (redis7) => {
   useSetUp(redis7);
   const on = async (index: number, ...command: (string | number)[]): Promise<string> => {
-    const connection = await RawConnection.open(live.ports[index] ?? 0);
+    using connection = await RawConnection.open(live.ports[index] ?? 0);
     await connection.text('AUTH', password);
     const text = await connection.text(...command);
-    connection.close();
     return text;
   };
 

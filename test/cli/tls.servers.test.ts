@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { type Ran, redisCli, trib } from '../helpers/programs/run.ts';
@@ -165,37 +165,34 @@ describeOn(serversAnd('redis-6'), (engine) => {
         [await start(expired.cert, expired.key, 'no'), 'has expired'],
         [await start(own.cert, own.key, 'no'), 'is self-signed, and not trusted here'],
       ] as const;
-      try {
-        for (const [port, message] of cases) {
-          const address = `127.0.0.1:${port}`;
-          const refused = await run(['info', address, '--tls', '--cacert', authority.cert]);
-          expect(refused.stderr).toContain(`The certificate of ${address} ${message}`);
-          expect(refused.code).toBe(4);
-          const taken = await run(['info', address, '--tls', '--insecure']);
-          expect([taken.code, taken.stderr]).toEqual([0, '']);
-        }
-        const ours = ['--tls', '--cacert', authority.cert, '--cert', foreign.cert, '--key', foreign.key];
-        const refused = await run(['info', `127.0.0.1:${ports[0]}`, ...ours]);
-        expect([refused.code, refused.stderr]).toEqual([
-          4,
-          expect.stringContaining('does not accept our certificate'),
-        ]);
-        const mixed = await run([
-          'info',
-          `127.0.0.1:${ports[0]}`,
-          '--tls',
-          '--cert',
-          foreign.cert,
-          '--key',
-          own.key,
-        ]);
-        expect([mixed.code, mixed.stderr]).toEqual([
-          2,
-          expect.stringContaining('does not belong to the certificate'),
-        ]);
-      } finally {
-        strange.remove();
+      onTestFinished(() => strange.remove());
+      for (const [port, message] of cases) {
+        const address = `127.0.0.1:${port}`;
+        const refused = await run(['info', address, '--tls', '--cacert', authority.cert]);
+        expect(refused.stderr).toContain(`The certificate of ${address} ${message}`);
+        expect(refused.code).toBe(4);
+        const taken = await run(['info', address, '--tls', '--insecure']);
+        expect([taken.code, taken.stderr]).toEqual([0, '']);
       }
+      const ours = ['--tls', '--cacert', authority.cert, '--cert', foreign.cert, '--key', foreign.key];
+      const refused = await run(['info', `127.0.0.1:${ports[0]}`, ...ours]);
+      expect([refused.code, refused.stderr]).toEqual([
+        4,
+        expect.stringContaining('does not accept our certificate'),
+      ]);
+      const mixed = await run([
+        'info',
+        `127.0.0.1:${ports[0]}`,
+        '--tls',
+        '--cert',
+        foreign.cert,
+        '--key',
+        own.key,
+      ]);
+      expect([mixed.code, mixed.stderr]).toEqual([
+        2,
+        expect.stringContaining('does not belong to the certificate'),
+      ]);
     });
 
     it('trust the authorities of the system by default', async () => {

@@ -1,6 +1,6 @@
 /** On healthy clusters the preflight must estimate well and refuse nothing, and the account must raise no alarm. */
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { defaultMoveOptions, drain, rebalance } from '../../src/index.ts';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
@@ -15,8 +15,7 @@ const times = <T>(count: number, make: (index: number) => T): T[] =>
 
 describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
   it.each(['drain', 'rebalance'])('respects unequal limits in %s', async (command) => {
-    const cluster = await startCluster({ ...on(engine), config: { appendonly: 'no' } });
-    onTestFinished(() => cluster.stop());
+    await using cluster = await startCluster({ ...on(engine), config: { appendonly: 'no' } });
     for (const node of cluster.nodes) await node.call('CONFIG', 'SET', 'cluster-node-timeout', 20_000);
     const [source, small, large] = cluster.nodes as [TestNode, TestNode, TestNode];
     const tags = slotTags();

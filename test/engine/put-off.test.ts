@@ -53,8 +53,7 @@ describe('Keys in transit', () => {
 
   it('are imported when the cluster has loaded its data', async () => {
     const { owner, seeds } = await twoMasters();
-    const source = await startServer();
-    onTestFinished(() => source.stop());
+    await using source = await startServer();
     await source.call('SET', 'key', 'value');
     const approve = async () => {
       source.failNext('MIGRATE', `ERR Target instance replied with error: ${loading}`, 4);

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { BUS_PORT_OFFSET } from '../../src/core/ports.ts';
 import { startNode } from '../../src/node/node.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
@@ -9,10 +9,7 @@ const firstEphemeralPort = 32_768;
 it('anyPort of a cluster node chooses a port whose bus port stays free', async () => {
   const dir = tempDir();
   const node = await startNode({ anyPort: true, config: { dir, 'cluster-enabled': 'yes' } });
-  try {
-    expect(node.port).toBeGreaterThan(0);
-    expect(node.port + BUS_PORT_OFFSET).toBeLessThan(firstEphemeralPort);
-  } finally {
-    await node.close();
-  }
+  onTestFinished(() => node.close());
+  expect(node.port).toBeGreaterThan(0);
+  expect(node.port + BUS_PORT_OFFSET).toBeLessThan(firstEphemeralPort);
 });

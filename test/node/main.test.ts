@@ -160,10 +160,9 @@ describe('bin/trib-node.js', () => {
       'fetch',
     ]);
     await nodeReady(node);
-    const client = await TextSocket.open(join(dir, 'e'));
+    using client = await TextSocket.open(join(dir, 'e'));
     await client.expect('FLUSHALL\r\n', "-ERR unknown command 'FLUSHALL', with args beginning with: \r\n");
     await client.expect('GET a\r\n', "-ERR unknown command 'GET', with args beginning with: 'a' \r\n");
     await client.expect('FETCH a\r\n', '$-1\r\n');
-    client.close();
   });
 });

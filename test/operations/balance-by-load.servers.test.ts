@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
@@ -45,56 +45,38 @@ describeOn(['bundled', 'valkey-8', 'valkey-9'], (engine) => {
 
     it('reports a single slot with all the load and shows it in the map', async () => {
       const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
-      try {
-        const done = await expectDone('rebalance', first, '--by', 'cpu', '--measure', '1');
-        expect(done).toContain(`Slot ${slots[0]} alone has 100% of the load`);
-        expect((await slotCountsOf(live)).sort()).toEqual([5461, 5461, 5462]);
-        const { stdout } = await trib(['slots', first, '--heat', '--measure', '1', '--json']);
-        const [hottest] = JSON.parse(stdout).slots;
-        expect(hottest).toMatchObject({ slot: slots[0] });
-        expect(hottest.cpuUsecPerSecond).toBeGreaterThan(0);
-        const map = await trib(['slots', first, '--heat', '--measure', '1']);
-        expect(map.stdout).toMatch(new RegExp(`^ *${slots[0]}  ${first}  .*% CPU, 100% of all load`, 'm'));
-      } finally {
-        await stop();
-      }
+      onTestFinished(() => stop());
+      const done = await expectDone('rebalance', first, '--by', 'cpu', '--measure', '1');
+      expect(done).toContain(`Slot ${slots[0]} alone has 100% of the load`);
+      expect((await slotCountsOf(live)).sort()).toEqual([5461, 5461, 5462]);
+      const { stdout } = await trib(['slots', first, '--heat', '--measure', '1', '--json']);
+      const [hottest] = JSON.parse(stdout).slots;
+      expect(hottest).toMatchObject({ slot: slots[0] });
+      expect(hottest.cpuUsecPerSecond).toBeGreaterThan(0);
+      const map = await trib(['slots', first, '--heat', '--measure', '1']);
+      expect(map.stdout).toMatch(new RegExp(`^ *${slots[0]}  ${first}  .*% CPU, 100% of all load`, 'm'));
     });
 
     if (runsSlowTests(engine))
       it('trib watch shows the hottest slots', async () => {
         const stop = await startWriting(live.ports[0] ?? 0, keys.slice(0, 1));
-        try {
-          const hottest = (line: string | undefined) => JSON.parse(line ?? '{}').hotSlots;
-          const { lines } = await watchUntil([first, '--json'], (seen) => hottest(seen.at(-1)) !== null);
-          expect(hottest(lines.at(-1))[0]).toMatchObject({ slot: slots[0] });
-        } finally {
-          await stop();
-        }
+        onTestFinished(() => stop());
+        const hottest = (line: string | undefined) => JSON.parse(line ?? '{}').hotSlots;
+        const { lines } = await watchUntil([first, '--json'], (seen) => hottest(seen.at(-1)) !== null);
+        expect(hottest(lines.at(-1))[0]).toMatchObject({ slot: slots[0] });
       });
 
     it.each(['cpu', 'network'])('--by %s distributes three hot slots over three masters', async (by) => {
       const stop = await startWriting(live.ports[0] ?? 0, keys);
-      try {
-        const done = await expectDone(
-          'rebalance',
-          first,
-          '--by',
-          by,
-          '--measure',
-          '1',
-          '--dry-run',
-          '--json',
-        );
-        const { steps } = JSON.parse(done).plan;
-        const moves = steps.filter(({ kind }: { kind: string }) => kind === 'move-slots');
-        expect(new Set(moves.map(({ target }: { target: { id: string } }) => target.id)).size).toBe(2);
-        for (const { slots: moved } of moves) {
-          expect(moved).toHaveLength(1);
-          expect(moved[0].first).toBe(moved[0].last);
-          expect(slots).toContain(moved[0].first);
-        }
-      } finally {
-        await stop();
+      onTestFinished(() => stop());
+      const done = await expectDone('rebalance', first, '--by', by, '--measure', '1', '--dry-run', '--json');
+      const { steps } = JSON.parse(done).plan;
+      const moves = steps.filter(({ kind }: { kind: string }) => kind === 'move-slots');
+      expect(new Set(moves.map(({ target }: { target: { id: string } }) => target.id)).size).toBe(2);
+      for (const { slots: moved } of moves) {
+        expect(moved).toHaveLength(1);
+        expect(moved[0].first).toBe(moved[0].last);
+        expect(slots).toContain(moved[0].first);
       }
     });
 

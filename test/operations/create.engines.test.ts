@@ -153,11 +153,10 @@ describeOnRedis7('trib create', (redis7) => {
     const cluster = await alone(3);
     const announced = await freePorts(3, systemRandom);
     for (const [index, port] of cluster.ports.entries()) {
-      const connection = await RawConnection.open(port);
+      using connection = await RawConnection.open(port);
       expect(await connection.text('CONFIG', 'SET', 'cluster-announce-port', announced[index] ?? 0)).toBe(
         'OK',
       );
-      connection.close();
     }
     const made = await expectDone('create', ...cluster.addresses, '--yes', '--wait');
     expect(made).toContain('[OK] All 16384 slots covered.');

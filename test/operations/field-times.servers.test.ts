@@ -23,9 +23,8 @@ describeOn(['redis-8', 'valkey-9'], (server) => {
     try {
       await source.client.pipeline(commands);
       await expectDone('import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`);
-      const owner = await RawConnection.open(live.ports[0] ?? 0);
+      using owner = await RawConnection.open(live.ports[0] ?? 0);
       expect(await owner.call(...question)).toEqual([expireAtMs, -1]);
-      owner.close();
     } finally {
       await Promise.all([source.stop(), live.stop()]);
     }

@@ -35,7 +35,7 @@ describeOnRedis7('trib import', (redis7) => {
     ['without --copy', []],
   ])('reports conflicting keys and does not overwrite them %s', async (_, more) => {
     const expected = await load();
-    const owner = await RawConnection.open((await ownerPorts(live.ports[0] ?? 0))[keySlot('all:7')] ?? 0);
+    using owner = await RawConnection.open((await ownerPorts(live.ports[0] ?? 0))[keySlot('all:7')] ?? 0);
     await owner.text('SET', 'all:7', 'precious');
     const refused = await trib(['import', first, ...from, ...more, '--yes']);
     expect(refused.code).toBe(5);
@@ -46,7 +46,6 @@ describeOnRedis7('trib import', (redis7) => {
     expect(await keysThere()).toBe(keyCount);
     await expectDone('import', first, ...from, ...more, '--replace', '--yes');
     expect(compareCopies(expected, await copiesOn(live.ports), driftMs)).toEqual([]);
-    owner.close();
   });
 
   it('--big-keys skip leaves big keys on the source and lists them', async () => {

@@ -1,3 +1,4 @@
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { expect, it } from 'vitest';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
@@ -107,7 +108,7 @@ describeSimulated('an import that does not finish', (redis7) => {
   });
 
   it('reports a source that cannot connect to the masters', async () => {
-    const cut = await scriptedServer(([name = '']) => {
+    await using cut = await scriptedServer(([name = '']) => {
       switch (name.toUpperCase()) {
         case 'INFO':
           return bulk('cluster_enabled:0\r\nused_memory_dataset:100\r\ndb0:keys=1,expires=0\r\n');
@@ -119,15 +120,10 @@ describeSimulated('an import that does not finish', (redis7) => {
           return '-ERR unknown command\r\n';
       }
     });
-    try {
-      const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
-      expect(refused.code).toBe(6);
-      expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
-      expect(refused.stderr).toContain('The source must reach the masters');
-    } finally {
-      await cut.stop();
-    }
+    const refused = await trib(['import', first, '--from', `127.0.0.1:${cut.address.port}`, '--yes']);
+    expect(refused.code).toBe(6);
+    expect(refused.stderr).toContain(`127.0.0.1:${cut.address.port} could not send keys to 127.0.0.1:`);
+    expect(refused.stderr).toContain('The source must reach the masters');
   });
 });
 
-const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;

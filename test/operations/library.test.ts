@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { check, type TribEvent } from '../../src/index.ts';
 import { startCluster } from '../../src/testing/index.ts';
 
@@ -9,8 +9,7 @@ async function eventsOf(options: Parameters<typeof check>[0]): Promise<TribEvent
 }
 
 it('accepts seeds as objects, strings, lists and URLs', async () => {
-  const cluster = await startCluster({ config: { requirepass: 'secret' } });
-  onTestFinished(() => cluster.stop());
+  await using cluster = await startCluster({ config: { requirepass: 'secret' } });
   const names = cluster.masters.map(({ address }) => address);
   const credentials = { username: undefined, password: 'secret' };
   for (const options of [

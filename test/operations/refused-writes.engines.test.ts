@@ -18,7 +18,7 @@ describeOn(allEngines, (engine) => {
     await using live = await startCluster(3, { engine, processes: true });
     const [seed = ''] = live.addresses;
     // The owner of "key" (slot 12539) is the third master.
-    const third = await RawConnection.open(live.ports[2] ?? 0);
+    using third = await RawConnection.open(live.ports[2] ?? 0);
     const findings = async (): Promise<string[]> => {
       const checked = JSON.parse((await trib(['check', seed, '--json'])).stdout);
       return checked.findings
@@ -52,6 +52,5 @@ describeOn(allEngines, (engine) => {
       'the save to fail',
     );
     await expectRefusal('MISCONF');
-    third.close();
   });
 });

@@ -86,7 +86,7 @@ describeOnRedis7('trib restore', (redis7) => {
 
   it('reports conflicting keys; --replace overwrites them', async () => {
     const key = 'all:0';
-    const owner = await RawConnection.open((await ownerPorts(masters[0] ?? 0))[keySlot(key)] ?? 0);
+    using owner = await RawConnection.open((await ownerPorts(masters[0] ?? 0))[keySlot(key)] ?? 0);
     await owner.text('SET', key, 'precious');
     const refused = await trib(['restore', dump, first, '--yes']);
     expect(refused.code).toBe(5);
@@ -96,7 +96,6 @@ describeOnRedis7('trib restore', (redis7) => {
     expect(await keysThere()).toBe(expected.size);
     expect((await trib(['restore', dump, first, '--yes', '--replace'])).code).toBe(0);
     expect(compareCopies(expected, await copiesOn(masters))).toEqual([]);
-    owner.close();
   });
 
   it('overwrites a conflicting function library only with --replace', async () => {

@@ -20,9 +20,8 @@ describe('Late packets of the source', needs('redis-server'), () => {
   const dataset = makeDataset(3000, 20_251_120, Date.now());
 
   async function linesOf(cluster: LiveCluster, index: number): Promise<NodeLine[]> {
-    const connection = await RawConnection.open(cluster.ports[index] ?? 0);
+    using connection = await RawConnection.open(cluster.ports[index] ?? 0);
     const lines = parseNodes(await connection.text('CLUSTER', 'NODES'));
-    connection.close();
     return lines;
   }
 
@@ -43,19 +42,17 @@ describe('Late packets of the source', needs('redis-server'), () => {
       [0, 8191],
       [8192, 16383],
     ].entries()) {
-      const connection = await RawConnection.open(cluster.ports[index] ?? 0);
+      using connection = await RawConnection.open(cluster.ports[index] ?? 0);
       await connection.text('CLUSTER', 'ADDSLOTSRANGE', first ?? 0, last ?? 0);
       await connection.text('CLUSTER', 'SET-CONFIG-EPOCH', index + 1);
       await connection.text('CLUSTER', 'MEET', '127.0.0.1', cluster.ports[0] ?? 0);
-      connection.close();
     }
     for (const port of cluster.ports) {
-      const connection = await RawConnection.open(port);
+      using connection = await RawConnection.open(port);
       await until(
         async () => (await connection.text('CLUSTER', 'INFO')).includes('cluster_state:ok'),
         'cluster_state:ok',
       );
-      connection.close();
     }
     await untilAgreed(cluster);
     return cluster;

@@ -1,3 +1,4 @@
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
@@ -21,7 +22,6 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.stop()));
 });
 
-const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 const line = (number: number, flags: string, rest = '- 0 0 1 connected'): string =>
   `${idOf(number)} 127.0.0.1:${7000 + number}@${17_000 + number} ${flags} ${rest}`;
 const leaving = idOf(3);

@@ -1,3 +1,4 @@
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { afterEach, describe, expect, it } from 'vitest';
 import { defaultClientOptions } from '../../src/client/node-client.ts';
 import { ClientPool } from '../../src/client/pool.ts';
@@ -18,7 +19,6 @@ afterEach(async () => {
   await server?.stop();
 });
 
-const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
 /** One node that replies to CLUSTER INFO with the next value of `state`. */
 async function nodeThat(state: (asked: number) => string): Promise<{ ref: NodeRef; context: StepContext }> {

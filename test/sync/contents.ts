@@ -18,7 +18,7 @@ export async function contentsOf(nodes: Nodes): Promise<Map<string, string>> {
   const contents = new Map<string, string>();
   const libraries = new Set<string>();
   for (const { port } of nodes) {
-    const connection = await RawConnection.open(port).catch(() => undefined);
+    using connection = await RawConnection.open(port).catch(() => undefined);
     if (connection === undefined) continue;
     const info = await connection.text('INFO');
     if (info.includes('role:master')) {
@@ -34,7 +34,6 @@ export async function contentsOf(nodes: Nodes): Promise<Map<string, string>> {
       if (!/myself.*connected\r?\n/.test(String(await connection.call('CLUSTER', 'NODES'))))
         libraries.add(codes.sort().join());
     }
-    connection.close();
   }
   return contents.set('functions', [...libraries].join(' or '));
 }

@@ -26,10 +26,9 @@ it('stops scripts on Redis 6.2, which ignore min-replicas-to-write', needs('redi
   await using scene = await fromServer(['redis-6.2', 'bundled']);
   await scene.sync({ until: 'cutover' });
   await expect(scene.from.call('SET', 'a', 1)).rejects.toThrow('NOREPLICAS');
-  const connection = await RawConnection.open(scene.source.port);
+  using connection = await RawConnection.open(scene.source.port);
   const script = connection.call('EVAL', "return redis.call('INCR', 'a')", 0);
   await until(async () => (await scene.source.info('blocked_clients')) === '1', 'the script to wait');
   await release(scene.source);
   expect(await script).toBe(1);
-  connection.close();
 });

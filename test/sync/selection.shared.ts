@@ -7,9 +7,8 @@ import type { Scene } from './scene.ts';
 type AnyScene = Scene<{ stop(): Promise<void> }>;
 
 export async function inDatabase({ sourceNodes }: AnyScene, db: number, ...commands: Words[]): Promise<void> {
-  const connection = await RawConnection.open(sourceNodes[0]?.port ?? 0);
+  using connection = await RawConnection.open(sourceNodes[0]?.port ?? 0);
   const replies = await connection.pipeline([['SELECT', db], ...commands]);
-  connection.close();
   expect(replies.filter((reply) => reply instanceof Error)).toEqual([]);
 }
 

@@ -16,9 +16,8 @@ beforeAll(() => {
 
 const program = `
 async function main() {
-  const cluster = await startCluster();
+  await using cluster = await startCluster();
   console.log(await cluster.masterOf('a').call('EVAL', 'return 42', 0), typeof check);
-  await cluster.stop();
 }
 main();
 `;

@@ -13,11 +13,10 @@ export const keysOfSlot = 5;
 
 /** Keys in the first slots of the first master. */
 export async function fill({ ports }: LiveCluster): Promise<void> {
-  const connection = await RawConnection.open(ports[0] ?? 0);
+  using connection = await RawConnection.open(ports[0] ?? 0);
   const tags = slotTags();
   for (let slot = 0; slot < slots; slot++)
     for (let key = 0; key < keysOfSlot; key++) await connection.text('SET', `{${tags[slot]}}${key}`, 'value');
-  connection.close();
 }
 
 interface Run {

@@ -60,12 +60,11 @@ describeOn(['redis-server'], (engine) => {
 /** Resets all nodes to separate, empty ones. */
 async function takeApart({ ports }: LiveCluster): Promise<void> {
   for (const port of ports) {
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     // A replica loses its data with the reset.
     await until(async () => {
       await connection.pipeline([['FLUSHALL']]);
       return (await connection.text('CLUSTER', 'RESET', 'HARD')) === 'OK';
     }, 'a reset');
-    connection.close();
   }
 }

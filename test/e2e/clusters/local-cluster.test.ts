@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/core/ports.ts';
 import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
@@ -82,14 +82,11 @@ describe('Invalid input', () => {
   it('An occupied port is reported, and nothing is left behind', async () => {
     const [port = 0] = await freePorts(1, systemRandom);
     const server = createServer().listen(port + 1, '127.0.0.1');
-    try {
-      const ran = await trib(['up', '--port', String(port), '--dir', dir, '--detach']);
-      expect(ran.stderr).toContain(`The port ${port + 1} on 127.0.0.1 is taken`);
-      expect(ran.code).toBe(1);
-      expect(readdirSync(parent)).toEqual([]);
-    } finally {
-      server.close();
-    }
+    onTestFinished(() => void server.close());
+    const ran = await trib(['up', '--port', String(port), '--dir', dir, '--detach']);
+    expect(ran.stderr).toContain(`The port ${port + 1} on 127.0.0.1 is taken`);
+    expect(ran.code).toBe(1);
+    expect(readdirSync(parent)).toEqual([]);
   });
 
   it.each([

@@ -85,7 +85,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
   const streams = async (): Promise<string[]> => {
     const found: string[] = [];
     for (const port of await mastersNow()) {
-      const connection = await RawConnection.open(port);
+      using connection = await RawConnection.open(port);
       const [, keys] = (await connection.call('SCAN', 0, 'COUNT', 100_000, 'TYPE', 'stream')) as [
         Buffer,
         Buffer[],
@@ -102,7 +102,6 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
           ),
         );
       }
-      connection.close();
     }
     return found.sort();
   };

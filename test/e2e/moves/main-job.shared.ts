@@ -63,11 +63,11 @@ async function untilServing(all: Servers): Promise<void> {
 async function expectReplicasInSync(all: Servers, dataset: readonly DatasetKey[]): Promise<void> {
   const owners = await ownerPorts(all.nodes[0]?.port ?? 0);
   for (const { port } of all.nodes) {
-    const replica = await RawConnection.open(port);
+    using replica = await RawConnection.open(port);
     const role = await replica.call('ROLE');
     if (Array.isArray(role) && String(role[0]) === 'slave') {
       const masterPort = Number(role[2]);
-      const master = await RawConnection.open(masterPort);
+      using master = await RawConnection.open(masterPort);
       await until(
         async () => (await offsetOf(replica)) === (await offsetOf(master)),
         `replica ${port} to have the offset of ${masterPort}`,
@@ -84,9 +84,7 @@ async function expectReplicasInSync(all: Servers, dataset: readonly DatasetKey[]
       expect(commands.length).toBeGreaterThan(0);
       const [ours, theirs] = [await replica.pipeline(commands), await master.pipeline(commands)];
       expect(ours.filter((reply, index) => String(reply) !== String(theirs[index]))).toEqual([]);
-      master.close();
     }
-    replica.close();
   }
 }
 

@@ -14,7 +14,7 @@ async function hasCommand(connection: RawConnection, name: string): Promise<bool
 
 /** Writes keys of all types, some with an expiry, whose names begin with `prefix`. */
 export async function loadEveryType(port: number, prefix: string): Promise<void> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   await run(connection, [
     ...allTypeCommands(allTypes, Date.now() + 3_600_000, seed, prefix),
     ['HSET', `${prefix}fields`, 'expires', 1, 'stays', 2],
@@ -26,13 +26,11 @@ export async function loadEveryType(port: number, prefix: string): Promise<void>
   ] as const;
   for (const command of ofNewerReleases)
     if (await hasCommand(connection, command[0])) await connection.text(...command);
-  connection.close();
 }
 
 /** Loads a library of functions, if the server supports them. */
 export async function loadLibrary(port: number): Promise<void> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   const code = "#!lua name=shop\nredis.register_function('one', function() return 1 end)";
   if (await hasCommand(connection, 'FUNCTION')) await connection.text('FUNCTION', 'LOAD', code);
-  connection.close();
 }

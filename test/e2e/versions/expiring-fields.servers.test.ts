@@ -14,13 +14,12 @@ async function fill(seedPort: number): Promise<void> {
   const owners = await ownerPorts(seedPort);
   const keys = Array.from({ length: 600 }, (_, index) => `hash:${index}`);
   for (const port of new Set(owners)) {
-    const client = await RawConnection.open(port);
+    using client = await RawConnection.open(port);
     for (const [index, key] of keys.entries()) {
       if (owners[keySlot(key)] !== port) continue;
       await run(client, [['HSET', key, 'expires', index, 'stays', 2]]);
       if (index % 2 === 0) await run(client, [['HPEXPIREAT', key, LATER, 'FIELDS', 1, 'expires']]);
     }
-    client.close();
   }
 }
 

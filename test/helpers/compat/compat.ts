@@ -2,6 +2,8 @@
  * Compares the node with a real server, by default redis-server 7.0: sends the same commands to both, and expects the
  * same bytes in the replies and the same keyspace notifications.
  */
+
+import { TextReader } from '../clients/text-reader.ts';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { ReleaseName } from '../../../src/node/config/releases.ts';
@@ -9,8 +11,8 @@ import { request } from '../../../src/protocol/resp/encode.ts';
 import { EventListener } from '../clients/events.ts';
 import { replyEnd } from '../clients/raw-reply.ts';
 import { wordsOf } from '../clients/words.ts';
-import type { RealServer } from '../servers/engines.ts';
-import { type Standalone, type StandaloneEngine, startStandalone } from '../servers/standalone.ts';
+import type { RealServer, TestEngine } from '../servers/engines.ts';
+import { type Standalone, startStandalone } from '../servers/standalone.ts';
 
 /** A list of arguments (latin1), or a text that is split at spaces. */
 export type Command = string | readonly (string | number)[];
@@ -58,7 +60,7 @@ export interface PairOptions {
   /** Directives for both servers. */
   readonly directives?: readonly string[];
   /** Additional directives for one of the servers. */
-  readonly directivesOf?: (engine: StandaloneEngine) => readonly string[];
+  readonly directivesOf?: (engine: TestEngine) => readonly string[];
 }
 
 /**
@@ -99,7 +101,7 @@ export function itAnswersAlike(
 
 export async function startPair(options: PairOptions = {}): Promise<Pair> {
   const server = options.server ?? 'redis-server';
-  const start = (engine: StandaloneEngine): Promise<Standalone> => {
+  const start = (engine: TestEngine): Promise<Standalone> => {
     const own = [
       ...(engine === 'bundled' ? ['--compatibility', releases[server]] : []),
       ...(options.directivesOf?.(engine) ?? []),
@@ -151,59 +153,32 @@ export async function startPair(options: PairOptions = {}): Promise<Pair> {
 }
 
 /** A connection that returns raw replies, latin1. */
-export class RawReplies {
-  readonly #socket: Socket;
-  #received = '';
-  #waiting:
-    | { count: number; resolve: (replies: string[]) => void; reject: (error: Error) => void }
-    | undefined;
-
-  private constructor(socket: Socket) {
-    this.#socket = socket;
-    socket.setEncoding('latin1');
-    socket.on('data', (chunk: string) => {
-      this.#received += chunk;
-      this.#deliver();
-    });
-    socket.on('error', () => socket.destroy());
-    socket.on('close', () =>
-      this.#waiting?.reject(new Error(`closed after ${JSON.stringify(this.#received)}`)),
-    );
-  }
-
-  static open(port: number): Promise<RawReplies> {
-    return new Promise((resolve, reject) => {
-      const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-      socket.once('error', reject);
-      socket.once('connect', () => resolve(new RawReplies(socket)));
-    });
-  }
-
+export class RawReplies extends TextReader {
   send(commands: readonly Command[]): Promise<string[]> {
     return new Promise((resolve, reject) => {
-      this.#waiting = { count: commands.length, resolve, reject };
-      this.#socket.write(commands.map((command) => request(wordsOf(command))).join(''), 'latin1');
-      this.#deliver();
+      this.socket.write(commands.map((command) => request(wordsOf(command))).join(''), 'latin1');
+      this.onChange = () => {
+        const replies = this.#take(commands.length);
+        if (replies === undefined && !this.closed) return;
+        this.onChange = undefined;
+        if (replies === undefined) reject(new Error(`closed after ${JSON.stringify(this.received)}`));
+        else resolve(replies);
+      };
+      this.onChange();
     });
   }
 
-  close(): void {
-    this.#socket.destroy();
-  }
-
-  #deliver(): void {
-    const waiting = this.#waiting;
-    if (waiting === undefined) return;
+  /** Undefined until all have arrived. */
+  #take(count: number): string[] | undefined {
     const replies: string[] = [];
     let start = 0;
-    while (replies.length < waiting.count) {
-      const end = replyEnd(this.#received, start);
-      if (end < 0) return;
-      replies.push(this.#received.slice(start, end));
+    while (replies.length < count) {
+      const end = replyEnd(this.received, start);
+      if (end < 0) return undefined;
+      replies.push(this.received.slice(start, end));
       start = end;
     }
-    this.#received = this.#received.slice(start);
-    this.#waiting = undefined;
-    waiting.resolve(replies);
+    this.received = this.received.slice(start);
+    return replies;
   }
 }

@@ -97,14 +97,13 @@ export async function loadAllTypesIntoCluster(
     await nextTurn();
   }
   for (const [port, commands] of byPort) {
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     if (database !== 0) await connection.text('SELECT', database);
     for (let at = 0; at < commands.length; at += batchSize) {
       const replies = await connection.pipeline(commands.slice(at, at + batchSize));
       const refused = replies.find((reply) => reply instanceof Error);
       if (refused !== undefined) throw refused;
     }
-    connection.close();
   }
 }
 

@@ -27,14 +27,13 @@ export async function copiesOn(
 ): Promise<Map<string, Copy>> {
   const copies = new Map<string, Copy>();
   for (const port of ports) {
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     // A replica in a cluster only allows reads after this. Other servers reply with an error, which does not matter.
     await connection.call('READONLY');
     for (const database of databases) {
       if (database !== 0) await connection.text('SELECT', database);
       await addCopies(connection, database === 0 ? '' : `${database}/`, copies, asking);
     }
-    connection.close();
   }
   return copies;
 }

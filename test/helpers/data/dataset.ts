@@ -55,13 +55,12 @@ async function askOwners(
   }
   const replies: RawReply[] = new Array(keys.length).fill(null);
   for (const [port, indexes] of byPort) {
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     for (let at = 0; at < indexes.length; at += batchSize) {
       const batch = indexes.slice(at, at + batchSize);
       const answers = await connection.pipeline(batch.map((index) => commandOf(keys[index] as DatasetKey)));
       for (const [place, index] of batch.entries()) replies[index] = answers[place] ?? null;
     }
-    connection.close();
   }
   return replies;
 }

@@ -9,11 +9,10 @@ const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, 
 
 /** `keysEach` keys in each of the slots from 0 on. */
 export async function fillSlots({ ports }: LiveCluster, slots: number, keysEach: number): Promise<void> {
-  const connection = await RawConnection.open(ports[0] ?? 0);
+  using connection = await RawConnection.open(ports[0] ?? 0);
   const tags = slotTags();
   for (let slot = 0; slot < slots; slot++)
     await connection.call('EVAL', script, 1, `{${tags[slot]}}`, keysEach);
-  connection.close();
 }
 
 /** How many slots are open on any node. */

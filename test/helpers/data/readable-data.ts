@@ -44,11 +44,10 @@ const readers: Readonly<
 export async function readData(ports: readonly number[], database = 0): Promise<Map<string, ReadableKey>> {
   const data = new Map<string, ReadableKey>();
   for (const port of ports) {
-    const connection = await RawConnection.open(port);
+    using connection = await RawConnection.open(port);
     if (database !== 0) await connection.text('SELECT', database);
     const keys = (await connection.call('KEYS', '*')) as Buffer[];
     for (const key of keys) data.set(key.toString('latin1'), await readKey(connection, key));
-    connection.close();
   }
   return data;
 }

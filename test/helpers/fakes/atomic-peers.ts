@@ -2,6 +2,7 @@
  * Simulates two masters with atomic slot migration, like Valkey 9 (CLUSTER MIGRATESLOTS), to test failures that
  * cannot be provoked on real servers.
  */
+import { bulk } from '../../../src/protocol/resp/encode.ts';
 import type { NodeRef } from '../../../src/plan/plan.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { formatNodeLine } from '../../../src/protocol/text/nodes.ts';
@@ -205,9 +206,6 @@ export class AtomicPeers {
   }
 }
 
-function bulk(text: string): string {
-  return `$${text.length}\r\n${text}\r\n`;
-}
 
 function item(value: string | number): string {
   return typeof value === 'number' ? `:${value}\r\n` : bulk(value);

@@ -4,6 +4,7 @@
  * (SETSLOT, getNodeByQuery, clusterUpdateSlotsConfigWith).
  */
 
+import { bulk } from '../../../src/protocol/resp/encode.ts';
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Random } from '../../../src/core/random.ts';
@@ -363,9 +364,6 @@ function countOf(node: FakeNode): number {
   return [...node.keys.values()].reduce((sum, keys) => sum + keys.size, 0);
 }
 
-function bulk(text: string): string {
-  return `$${text.length}\r\n${text}\r\n`;
-}
 
 function array(items: readonly string[]): string {
   return `*${items.length}\r\n${items.map(bulk).join('')}`;

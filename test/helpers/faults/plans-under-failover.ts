@@ -116,8 +116,7 @@ function isCalm({ migrating, importing }: NodeLine): boolean {
 
 /** WAIT is about the writes of its own connection. */
 async function untilReplicated({ port, slots }: NodeLine): Promise<void> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   await connection.text('SET', `{${allTags[slots[0]?.first ?? 0]}}last`, 'value');
   await until(async () => Number(await connection.text('WAIT', 1, 1000)) >= 1, 'keys on a replica');
-  connection.close();
 }

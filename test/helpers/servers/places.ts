@@ -7,10 +7,10 @@ import { Cluster, type ClusterOptions, Redis, type RedisOptions } from 'ioredis'
 import { createClient, createCluster, type RespVersions } from 'redis';
 import { afterAll, afterEach, beforeAll, beforeEach, describe } from 'vitest';
 import { RawConnection } from '../clients/raw-connection.ts';
-import { inTier, needs } from './engines.ts';
+import { inTier, needs, type TestEngine } from './engines.ts';
 import { MixedCluster } from './mixed-cluster.ts';
 import { until } from './servers.ts';
-import { type StandaloneEngine, startStandalone } from './standalone.ts';
+import { startStandalone } from './standalone.ts';
 
 const MODES = ['single', 'cluster'] as const;
 const ENGINES = ['redis-server', 'bundled'] as const;
@@ -36,7 +36,7 @@ export type NodeRedis = ReturnType<typeof nodeRedisClient> | ReturnType<typeof n
 /** The servers for one mode and engine. They are shared by all tests of a file and flushed before each test. */
 export class Place {
   readonly mode: Mode;
-  readonly engine: StandaloneEngine;
+  readonly engine: TestEngine;
   readonly #replicas: number;
   /** Ports of all nodes, masters first. */
   #ports: readonly number[] = [];
@@ -45,7 +45,7 @@ export class Place {
   #connections: readonly RawConnection[] = [];
   #endings: (() => unknown)[] = [];
 
-  constructor(mode: Mode, engine: StandaloneEngine, replicas: number) {
+  constructor(mode: Mode, engine: TestEngine, replicas: number) {
     this.mode = mode;
     this.engine = engine;
     this.#replicas = replicas;

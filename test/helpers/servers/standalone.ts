@@ -16,8 +16,6 @@ import { RawConnection } from '../clients/raw-connection.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
 import { until } from './servers.ts';
 
-export type StandaloneEngine = TestEngine;
-
 export interface Standalone extends AsyncDisposable {
   readonly engine: TestEngine;
   readonly port: number;

@@ -26,9 +26,8 @@ describe('WAITAOF', () => {
 describe('compatibility', () => {
   it('allows to rename commands that the release lacks', async () => {
     const renames = ['--rename-command', 'MSETEX', 'other', '--rename-command', 'GET', 'read'];
-    const server = await startStandalone('bundled', [...renames, '--compatibility', 'redis-7.0']);
+    await using server = await startStandalone('bundled', [...renames, '--compatibility', 'redis-7.0']);
     expect(await server.client.text('READ', 'a')).toBe('null');
-    await server.stop();
   });
 });
 

@@ -433,7 +433,7 @@ describeOn(['redis-server', 'redis-8', 'valkey-8', 'valkey-9'], (server) => {
     await pair.reset();
     await pair.run(['DEBUG SET-ACTIVE-EXPIRE 0', 'SET mark blocked']);
     for (const { client, port, info } of [pair.redis, pair.node]) {
-      const blocked = await RawReplies.open(port);
+      using blocked = await RawReplies.open(port);
       const popped = blocked.send(['BRPOP k 0']);
       await until(async () => (await info('blocked_clients')) === '1', 'the blocked client');
       for (const command of ['MULTI', 'RPUSH k a', 'PEXPIRE k 5', 'DEBUG SLEEP 0.01', 'EXEC', 'SET a 1'])
@@ -451,7 +451,6 @@ describeOn(['redis-server', 'redis-8', 'valkey-8', 'valkey-9'], (server) => {
       await client.call('EXISTS', 'k');
       await client.call('RPUSH', 'k', 'b');
       expect(await popped).toEqual(['*2\r\n$1\r\nk\r\n$1\r\nb\r\n']);
-      blocked.close();
     }
     await pair.run(['DEBUG SET-ACTIVE-EXPIRE 1', 'SET mark done']);
     for (const stream of streams) await until(() => stream.includes('SET mark done'), 'the last write');

@@ -5,14 +5,9 @@ import { loadAllTypes } from '../../helpers/data/all-types.ts';
 import { hashesWithTimes, LATER, run, writesWithTimes } from '../../helpers/data/expiring-hashes.ts';
 import { readData } from '../../helpers/data/readable-data.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { describeOn } from '../../helpers/servers/engines.ts';
+import { describeOn, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import {
-  type Standalone,
-  type StandaloneEngine,
-  shutDown,
-  startLoaded,
-} from '../../helpers/servers/standalone.ts';
+import { type Standalone, shutDown, startLoaded } from '../../helpers/servers/standalone.ts';
 
 const releases = { 'redis-8': 'redis-8.0', 'valkey-9': 'valkey-9.1' } as const;
 
@@ -22,7 +17,7 @@ describeOn(['redis-8', 'valkey-9'], (engine) => {
     dir = tempDir();
   });
 
-  const start = (which: StandaloneEngine, directives: readonly string[]): Promise<Standalone> => {
+  const start = (which: TestEngine, directives: readonly string[]): Promise<Standalone> => {
     const own = which === 'bundled' ? ['--compatibility', releases[engine]] : [];
     return startLoaded(which, '--dir', dir, ...own, ...directives);
   };

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { allTypeCommands } from '../../helpers/data/all-types.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { needs } from '../../helpers/servers/engines.ts';
-import { type Standalone, type StandaloneEngine, startForTest } from '../../helpers/servers/standalone.ts';
+import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { type Standalone, startForTest } from '../../helpers/servers/standalone.ts';
 
 const IN_AN_HOUR = 3_600_000;
 
@@ -14,7 +14,7 @@ describe('RDB files shared with redis-server', needs('redis-server'), () => {
   const file = (): string => join(dir, 'dump.rdb');
   const digestOf = (server: Standalone): Promise<string> => server.client.text('DEBUG', 'DIGEST');
 
-  const start = (engine: StandaloneEngine, directives: readonly string[] = []): Promise<Standalone> =>
+  const start = (engine: TestEngine, directives: readonly string[] = []): Promise<Standalone> =>
     startForTest(engine, '--dir', dir, ...directives);
 
   /** Writes keys of every type. */

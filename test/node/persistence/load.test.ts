@@ -90,9 +90,8 @@ describe('loading an RDB file', () => {
     expect(await lax.client.text('DBSIZE')).toBe('1');
     await lax.stop();
     writeFileSync(file(), rdbOf([{ name: 'a' }], false));
-    const strict = await startStandalone('bundled', ['--dir', dir]);
+    await using strict = await startStandalone('bundled', ['--dir', dir]);
     expect(await strict.client.text('GET', 'a')).toBe('value of a');
-    await strict.stop();
   });
 
   it('drops expired keys on a master, but not on a replica', async () => {
@@ -108,10 +107,14 @@ describe('loading an RDB file', () => {
     expect(master.node?.parts.persistence.position).toEqual(POSITION);
     await master.stop();
     const [nobody = 0] = await freePorts(1, systemRandom);
-    const replica = await startStandalone('bundled', ['--dir', dir, '--replicaof', `127.0.0.1 ${nobody}`]);
+    await using replica = await startStandalone('bundled', [
+      '--dir',
+      dir,
+      '--replicaof',
+      `127.0.0.1 ${nobody}`,
+    ]);
     expect(await replica.client.text('DBSIZE')).toBe('2');
     expect(await replica.client.text('GET', 'a')).toBe('value of a');
-    await replica.stop();
   });
 
   it('makes commands fail with LOADING, and reports the progress', async () => {
@@ -132,7 +135,7 @@ describe('loading an RDB file', () => {
       argv: ['--dir', dir, '--bind', '127.0.0.1', ...slow],
       onListening: ({ port }) => {
         queries = (async () => {
-          const client = await RawConnection.open(port);
+          using client = await RawConnection.open(port);
           // The node listens before it opens the file.
           await until(async () => (await client.text('INFO')).includes('loading_start_time'), 'the loading');
           for (const words of [
@@ -142,7 +145,6 @@ describe('loading an RDB file', () => {
             ['CONFIG', 'SET', 'dir', '/'],
           ])
             replies.push(String(await client.call(...words)));
-          client.close();
         })();
       },
     });
@@ -179,14 +181,13 @@ describe('loading an RDB file', () => {
 
   it('in cluster mode claims the unassigned slots of the loaded keys', async () => {
     writeFileSync(file(), rdbOf([{ name: 'foo' }, { name: 'bar' }]));
-    const node = await startStandalone('bundled', ['--dir', dir, '--cluster-enabled', 'yes']);
+    await using node = await startStandalone('bundled', ['--dir', dir, '--cluster-enabled', 'yes']);
     expect(node.log.join('\n')).toContain(
       'I have keys for unassigned slot 12182. Taking responsibility for it.',
     );
     expect(await node.client.text('CLUSTER', 'SLOTS')).toMatch(/5061.*12182/);
     expect(await node.client.text('CLUSTER', 'COUNTKEYSINSLOT', 5061)).toBe('1');
     expect(existsSync(join(dir, 'nodes.conf'))).toBe(true);
-    await node.stop();
   });
 });
 

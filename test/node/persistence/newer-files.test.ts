@@ -44,19 +44,17 @@ describe('loading files of newer servers', () => {
     const files = ['base.rdb seq 1 type b', 'incr.aof seq 1 type i'];
     const manifest = files.map((file) => `file appendonly.aof.1.${file}\n`).join('');
     writeFileSync(join(folder, 'appendonly.aof.manifest'), manifest);
-    const node = await startStandalone('bundled', ['--dir', dir, '--appendonly', 'yes']);
+    await using node = await startStandalone('bundled', ['--dir', dir, '--appendonly', 'yes']);
     expect([await node.client.text('GET', 's'), await node.client.text('GET', 'more')]).toEqual([
       'text',
       'v',
     ]);
-    await node.stop();
   });
 
   it('skips the incomplete slots of a Valkey import', async () => {
     put(recordedFile('importing'));
-    const node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir]);
     expect(await node.client.text('DBSIZE')).toBe('0');
-    await node.stop();
   });
 
   it.each([
@@ -64,7 +62,7 @@ describe('loading files of newer servers', () => {
     ['Valkey 9', recordedFile('hashesOfValkey9')],
   ])('loads the times to live of hash fields: %s', async (_name, file) => {
     put(file);
-    const node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir]);
     const { client } = node;
     expect([
       plainOf(await client.call('HPEXPIRETIME', 'small', 'FIELDS', 2, 'f', 'g')),
@@ -72,14 +70,12 @@ describe('loading files of newer servers', () => {
       plainOf(await client.call('HMGET', 'table', 'a', 'b', 'c')),
       await client.text('HTTL', 'persisted', 'FIELDS', 1, 'f'),
     ]).toEqual([[LATER + 123, -1], [LATER + 123, LATER + 5123, -1], ['1', '2', '3'], '-1']);
-    await node.stop();
   });
 
   it('loads the vector sets of Redis 8', async () => {
     put(recordedFile('hashesOfRedis8'));
-    const node = await startStandalone('bundled', ['--dir', dir]);
+    await using node = await startStandalone('bundled', ['--dir', dir]);
     expect(await node.client.text('VCARD', 'vectors')).not.toBe('0');
-    await node.stop();
   });
 
   it('fails for a value of another module, and logs the key and its type', async () => {

@@ -40,7 +40,7 @@ describe(`a node killed during a save (seed ${seed})`, () => {
       const node = runNode([...argv, '--rdb-key-save-delay', String(random.below(400))]);
       try {
         await nodeReady(node);
-        const client = await RawConnection.open(port);
+        using client = await RawConnection.open(port);
         const shown = await client.call('GET', 'key0');
         if (saved > 0) expect(Number(String(shown).split(' ')[0])).toBeGreaterThanOrEqual(saved);
         await client.text(...writeAll(++generation));
@@ -56,7 +56,6 @@ describe(`a node killed during a save (seed ${seed})`, () => {
         const saving = foreground ? client.call('SAVE').catch(() => undefined) : undefined;
         node.child.kill('SIGKILL');
         await saving;
-        client.close();
       } finally {
         node.child.kill('SIGKILL');
         await node.ended;

@@ -4,13 +4,12 @@ import { describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs } from '../../helpers/servers/engines.ts';
+import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import {
   contentsOf,
   differences,
   type Standalone,
-  type StandaloneEngine,
   startUndelayed,
 } from '../../helpers/servers/standalone.ts';
 
@@ -50,7 +49,7 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
   }
 }
 
-const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
+const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
   ['redis-server', 'bundled'],
   ['bundled', 'redis-server'],
   ['bundled', 'bundled'],

@@ -8,9 +8,9 @@ import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
 import { forward, type Listener, listen } from '../../helpers/fakes/listen.ts';
-import { needs, runsSlowTests } from '../../helpers/servers/engines.ts';
+import { needs, runsSlowTests, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startUndelayed } from '../../helpers/servers/standalone.ts';
+import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = Number(process.env['TRIB_SEED'] ?? 20261217);
 const CUTS = 4;
@@ -57,7 +57,7 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
+const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
   ['redis-server', 'bundled'],
   ['bundled', 'redis-server'],
   ['bundled', 'bundled'],

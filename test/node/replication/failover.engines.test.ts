@@ -4,13 +4,13 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs } from '../../helpers/servers/engines.ts';
+import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, type StandaloneEngine, startUndelayed } from '../../helpers/servers/standalone.ts';
+import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
 
-async function startPair(engines: readonly [StandaloneEngine, StandaloneEngine]) {
+async function startPair(engines: readonly [TestEngine, TestEngine]) {
   const [master, replica] = [await startUndelayed(engines[0]), await startUndelayed(engines[1])];
   await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
   await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');

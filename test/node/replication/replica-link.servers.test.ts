@@ -111,8 +111,7 @@ describe('a replica', () => {
   it('applies no writes during CLIENT PAUSE, and invalidates tracked keys after a full sync', async () => {
     const master = await fakeMaster((_attempt, socket) => socket.write(full(rdbOf(10))));
     const replica = await start();
-    const reader = await Subscriber.open(replica.port);
-    onTestFinished(() => reader.close());
+    using reader = await Subscriber.open(replica.port);
     await reader.take('$4\r\ndata\r\n', 'HELLO 3', 'SET old data', 'CLIENT TRACKING ON', 'GET old');
     await follow(replica, master);
     await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');

@@ -6,14 +6,9 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { inTier, needs } from '../../helpers/servers/engines.ts';
+import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import {
-  type Standalone,
-  type StandaloneEngine,
-  startForTest,
-  startUndelayed,
-} from '../../helpers/servers/standalone.ts';
+import { type Standalone, startForTest, startUndelayed } from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
 simulated();
@@ -46,7 +41,7 @@ async function restartableNode(...directives: string[]) {
 const field = async (client: RawConnection, name: string): Promise<string> =>
   new RegExp(`^${name}:(.*)\r$`, 'm').exec(await client.text('INFO', 'everything'))?.[1] ?? '';
 
-async function follower(engine: StandaloneEngine, masterPort: number): Promise<Standalone> {
+async function follower(engine: TestEngine, masterPort: number): Promise<Standalone> {
   const replica = await startForTest(engine);
   await replica.client.text('REPLICAOF', '127.0.0.1', masterPort);
   await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { needs } from '../../helpers/servers/engines.ts';
+import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { contentsOf, type StandaloneEngine, startStandalone } from '../../helpers/servers/standalone.ts';
+import { contentsOf, startStandalone } from '../../helpers/servers/standalone.ts';
 
 const script = `
   redis.call('set', KEYS[1], ARGV[1])
@@ -15,7 +15,7 @@ const script = `
   return redis.pcall('incr', KEYS[1])`;
 
 describe('replication of scripts by their effects', needs('redis-server'), () => {
-  it.each<[StandaloneEngine, StandaloneEngine]>([
+  it.each<[TestEngine, TestEngine]>([
     ['bundled', 'redis-server'],
     ['redis-server', 'bundled'],
     ['bundled', 'bundled'],

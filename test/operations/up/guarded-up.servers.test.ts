@@ -138,9 +138,8 @@ describeOn(engines, (engine) => {
 });
 
 async function askWithPassword(port: number, ...command: string[]): Promise<string> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   await connection.text('AUTH', password);
   const reply = JSON.stringify(await connection.text(...command));
-  connection.close();
   return reply;
 }

@@ -110,8 +110,7 @@ describe('load of trib watch', () => {
 
 /** Resolves when INFO is the last command of a client: the first round of the watch is complete. */
 async function untilWatched(port: number): Promise<void> {
-  const connection = await RawConnection.open(port);
+  using connection = await RawConnection.open(port);
   await connection.text('AUTH', password);
   await until(async () => / cmd=info /.test(await connection.text('CLIENT', 'LIST')), 'the first round');
-  connection.close();
 }

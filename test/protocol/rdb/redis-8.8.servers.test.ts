@@ -1,5 +1,5 @@
 /** The streams and arrays of Redis 8.6 and 8.8, with payloads and files of the real servers. */
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { objectFor } from '../../../src/protocol/rdb/older-formats.ts';
 import {
   isSameObject,
@@ -31,8 +31,7 @@ describe('Values of Redis 8.8', needs('redis-8.6', 'redis-8.8'), () => {
   afterAll(() => server.stop());
 
   it('keep their idempotent producers on Redis 8.6', async () => {
-    const older = await startStandalone('redis-8.6');
-    onTestFinished(() => older.stop());
+    await using older = await startStandalone('redis-8.6');
     await older.client.text(
       'RESTORE',
       'once',
@@ -67,8 +66,7 @@ describe('Values of Redis 8.8', needs('redis-8.6', 'redis-8.8'), () => {
     await send('ARSET array 0 x', 'SAVE');
     expect(() => keysOfRdb(`${dir}/dump.rdb`)).toThrow('key "array" is a Redis 8.8 array');
     await send('DEL array', 'SAVE');
-    const node = await startStandalone('bundled', ['--dir', String(dir)]);
-    onTestFinished(() => node.stop());
+    await using node = await startStandalone('bundled', ['--dir', String(dir)]);
     for (const line of ['XRANGE once - +', 'XPENDING read g', 'XCLAIM released g d 1000000 1-1 2-1'])
       expect(await node.client.call(...line.split(' '))).toEqual(
         await server.client.call(...line.split(' ')),

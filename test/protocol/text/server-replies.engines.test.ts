@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { parseInfo } from '../../../src/protocol/text/info.ts';
 import { hasTrait } from '../../../src/protocol/text/releases.ts';
 import * as replies from '../../../src/protocol/text/server-replies.ts';
@@ -60,41 +60,37 @@ describeOn(['bundled', ...serversAnd('redis-6', 'redis-8', 'valkey-8')], (engine
 
   it('recognises errors of other commands, and the version', async () => {
     const { client, port, stop } = await startStandalone(engine);
-    try {
-      expect(replies.needsNoPassword(await errorOf(client, 'AUTH', 'password'))).toBe(true);
-      expect(replies.isUnknownCommand(await errorOf(client, 'NOSUCHCOMMAND'))).toBe(true);
-      expect(replies.isClusterDisabledError(await errorOf(client, 'CLUSTER', 'NODES'))).toBe(true);
-      expect(replies.hasNoSuchDatabase(await errorOf(client, 'SELECT', 99))).toBe(true);
-      expect(replies.hasNoConfigFile(await errorOf(client, 'CONFIG', 'REWRITE'))).toBe(true);
+    onTestFinished(() => stop());
+    expect(replies.needsNoPassword(await errorOf(client, 'AUTH', 'password'))).toBe(true);
+    expect(replies.isUnknownCommand(await errorOf(client, 'NOSUCHCOMMAND'))).toBe(true);
+    expect(replies.isClusterDisabledError(await errorOf(client, 'CLUSTER', 'NODES'))).toBe(true);
+    expect(replies.hasNoSuchDatabase(await errorOf(client, 'SELECT', 99))).toBe(true);
+    expect(replies.hasNoConfigFile(await errorOf(client, 'CONFIG', 'REWRITE'))).toBe(true);
 
-      await client.text('SET', 'key', 'value');
-      const payload = (await client.call('DUMP', 'key')) as Buffer;
-      expect(replies.isBusyKeyError(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
-      const [, , , probe = ''] = versionQuestion(Buffer.from('other'), payload);
-      const unreadable = await errorOf(client, 'RESTORE', 'other', 0, probe);
-      expect([replies.isUnreadablePayload(unreadable), replies.isUnreadableVersion(unreadable)]).toEqual([
-        true,
-        false,
-      ]);
-      const damaged = Buffer.from(payload).fill(0, payload.length - 8);
-      damaged[damaged.length - 1] = 1;
-      expect(replies.isUnreadableVersion(await errorOf(client, 'RESTORE', 'other', 0, damaged))).toBe(true);
+    await client.text('SET', 'key', 'value');
+    const payload = (await client.call('DUMP', 'key')) as Buffer;
+    expect(replies.isBusyKeyError(await errorOf(client, 'RESTORE', 'key', 0, payload))).toBe(true);
+    const [, , , probe = ''] = versionQuestion(Buffer.from('other'), payload);
+    const unreadable = await errorOf(client, 'RESTORE', 'other', 0, probe);
+    expect([replies.isUnreadablePayload(unreadable), replies.isUnreadableVersion(unreadable)]).toEqual([
+      true,
+      false,
+    ]);
+    const damaged = Buffer.from(payload).fill(0, payload.length - 8);
+    damaged[damaged.length - 1] = 1;
+    expect(replies.isUnreadableVersion(await errorOf(client, 'RESTORE', 'other', 0, damaged))).toBe(true);
 
-      const info = parseInfo(await client.text('INFO', 'server'));
-      const { brand, major, minor } = replies.versionOf(info);
-      const title = engine === 'bundled' ? 'Redis 7.2' : titleOf(engine);
-      expect(`${brand} ${major}.${minor}`).toBe(title.toLowerCase());
-      const sections = await client.call('INFO', 'stats', 'replication');
-      expect(/\nrole:master/.test(String(sections))).toBe(hasTrait(replies.versionOf(info), 'info-sections'));
+    const info = parseInfo(await client.text('INFO', 'server'));
+    const { brand, major, minor } = replies.versionOf(info);
+    const title = engine === 'bundled' ? 'Redis 7.2' : titleOf(engine);
+    expect(`${brand} ${major}.${minor}`).toBe(title.toLowerCase());
+    const sections = await client.call('INFO', 'stats', 'replication');
+    expect(/\nrole:master/.test(String(sections))).toBe(hasTrait(replies.versionOf(info), 'info-sections'));
 
-      await client.text('CONFIG', 'SET', 'maxmemory', 1);
-      expect(replies.isOutOfMemory(await errorOf(client, 'SET', 'key', 'value'))).toBe(true);
-      await client.text('CONFIG', 'SET', 'requirepass', 'password');
-      const unauthenticated = await RawConnection.open(port);
-      expect(replies.isAccessDenied(await errorOf(unauthenticated, 'GET', 'key'))).toBe(true);
-      unauthenticated.close();
-    } finally {
-      await stop();
-    }
+    await client.text('CONFIG', 'SET', 'maxmemory', 1);
+    expect(replies.isOutOfMemory(await errorOf(client, 'SET', 'key', 'value'))).toBe(true);
+    await client.text('CONFIG', 'SET', 'requirepass', 'password');
+    using unauthenticated = await RawConnection.open(port);
+    expect(replies.isAccessDenied(await errorOf(unauthenticated, 'GET', 'key'))).toBe(true);
   });
 });

@@ -109,12 +109,11 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
       ]) {
         await client.text('DEL', 's');
         await client.text('XGROUP', 'CREATE', 's', 'g', '$', 'MKSTREAM');
-        const blocked = await RawReplies.open(port);
+        using blocked = await RawReplies.open(port);
         const read = blocked.send(['XREADGROUP GROUP g c BLOCK 0 STREAMS s >']);
         await until(async () => (await info('blocked_clients')) === '1', 'the blocked client');
         await client.text(...(change as [string, ...string[]]));
         replies.push(await read);
-        blocked.close();
       }
     }
     expect(replies.slice(3)).toEqual(replies.slice(0, 3));
@@ -124,14 +123,13 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
     const counts: string[] = [];
     for (const { client, port, info } of [pair().redis, pair().node]) {
       await client.text('CONFIG', 'RESETSTAT');
-      const blocked = await RawReplies.open(port);
+      using blocked = await RawReplies.open(port);
       const popped = blocked.send(['BLPOP missing 0']);
       await until(async () => (await info('blocked_clients')) === '1', 'the blocked client');
       await client.text('REPLICAOF', '127.0.0.1', '1');
       expect(await popped).toEqual([expect.stringMatching(/^-UNBLOCKED force unblock/)]);
       counts.push(await info('errorstat_UNBLOCKED'));
       await client.text('REPLICAOF', 'NO', 'ONE');
-      blocked.close();
     }
     expect(counts).toEqual(['count=1', 'count=1']);
   });
@@ -140,14 +138,13 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
     const counts: string[] = [];
     for (const { client, port, info } of [pair().redis, pair().node]) {
       await client.text('CONFIG', 'RESETSTAT');
-      const blocked = await RawReplies.open(port);
+      using blocked = await RawReplies.open(port);
       const [id = ''] = await blocked.send(['CLIENT ID']);
       const popped = blocked.send(['BLPOP missing 0']);
       await until(async () => (await info('blocked_clients')) === '1', 'the blocked client');
       await client.text('CLIENT', 'UNBLOCK', id.slice(1).trim());
       await popped;
       counts.push((await info('cmdstat_blpop')).replace(/usec.*?,.*?,/, ''));
-      blocked.close();
     }
     expect(counts).toEqual(new Array(2).fill('calls=1,rejected_calls=0,failed_calls=0'));
   });
@@ -155,7 +152,7 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
   it('counts a blocked command once it is answered', async () => {
     for (const { client, port, info } of [pair().redis, pair().node]) {
       await client.text('CONFIG', 'RESETSTAT');
-      const blocked = await RawReplies.open(port);
+      using blocked = await RawReplies.open(port);
       const [id = ''] = await blocked.send(['CLIENT ID']);
       const ownCommands = async () =>
         / tot-cmds=(\d+)/.exec(await client.text('CLIENT', 'LIST', 'ID', id.slice(1).trim()))?.[1];
@@ -168,7 +165,6 @@ describeOn(['redis-8', 'valkey-8'], (server) => {
       expect(await info('cmdstat_blpop')).toMatch(/^calls=1,/);
       // Only Valkey tells them.
       expect(await ownCommands()).toBe(before && String(Number(before) + 1));
-      blocked.close();
     }
   });
 });

@@ -277,13 +277,12 @@ describe('requirepass', () => {
     const stranger = await TextSocket.open(node.port);
     await stranger.expect('*20\r\n', '-ERR Protocol error: unauthenticated multibulk length\r\n');
     await stranger.untilClosed();
-    const friend = await TextSocket.open(node.port);
+    using friend = await TextSocket.open(node.port);
     // The limits end with AUTH, even for requests in the same read.
     await friend.expect(
       `AUTH secret\r\n${request(['DEL', ...Array.from({ length: 30 }, (_, i) => `k${i}`)])}`,
       '+OK\r\n:0\r\n',
     );
-    friend.close();
     await node.close();
   });
 });

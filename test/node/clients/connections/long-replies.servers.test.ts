@@ -100,8 +100,7 @@ describe('long replies with a heap of twice maxmemory', needs('redis-server'), (
     const node = runNode([...argv, '--maxmemory', `${MAXMEMORY_MB}mb`], '', [heap]);
     onTestFinished(() => void node.child.kill('SIGKILL'));
     await nodeReady(node);
-    const client = await RawConnection.open(port);
-    onTestFinished(() => client.close());
+    using client = await RawConnection.open(port);
     const usedBytes = async (): Promise<number> =>
       Number(/used_memory:(\d+)/.exec(await client.text('INFO', 'memory'))?.[1]);
     for (let first = 0; (await usedBytes()) < 0.85 * MAXMEMORY_MB * 2 ** 20; first += BATCH) {

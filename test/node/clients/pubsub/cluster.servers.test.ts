@@ -167,11 +167,10 @@ describe('Pub/Sub in a mixed cluster', needs('redis-server'), () => {
   });
 
   it('a replica that moves to another master ends the subscriptions to its old shard', async () => {
-    const subscriber = await Subscriber.open(member(NODE_REPLICA).port);
+    using subscriber = await Subscriber.open(member(NODE_REPLICA).port);
     await subscriber.take(':1\r\n', 'SSUBSCRIBE foo{1}');
     const id = await member(NODE).id();
     expect(String(await member(NODE_REPLICA).call('CLUSTER', 'REPLICATE', id))).toBe('OK');
     expect(await subscriber.take(':0\r\n')).toBe('*3\r\n$12\r\nsunsubscribe\r\n$6\r\nfoo{1}\r\n:0\r\n');
-    subscriber.close();
   });
 });

@@ -104,7 +104,7 @@ describe('messages to subscribers', needs('redis-server'), () => {
   it('client-output-buffer-limit pubsub disconnects a subscriber that does not read', async () => {
     for (const server of [pair().redis, pair().node]) {
       await server.client.text('CONFIG', 'SET', 'client-output-buffer-limit', 'pubsub 1mb 0 0');
-      const client = await Subscriber.open(server.port);
+      using client = await Subscriber.open(server.port);
       await client.take(':1\r\n', 'SUBSCRIBE a');
       client.pause();
       const text = 'x'.repeat(100_000);
@@ -113,7 +113,6 @@ describe('messages to subscribers', needs('redis-server'), () => {
         async () => (await server.client.call('PUBLISH', 'a', text)) === 0,
         'the client to be disconnected',
       );
-      client.close();
     }
   });
 });

@@ -26,7 +26,7 @@ describe('Pub/Sub and replication', needs('redis-server'), () => {
       const replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
       servers.push(replica);
       await until(async () => (await replica.info('master_link_status')) === 'up', 'the link to be up');
-      const subscriber = await Subscriber.open(replica.port);
+      using subscriber = await Subscriber.open(replica.port);
       await subscriber.take('ssubscribe', 'SUBSCRIBE a last', 'SSUBSCRIBE a');
       subscriber.received = '';
       const { client } = master;
@@ -53,7 +53,6 @@ describe('Pub/Sub and replication', needs('redis-server'), () => {
       const kept = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'latin1'));
       expect(kept.join('')).toMatch(/SET\r\n\$1\r\nk/);
       expect(kept.join('').toLowerCase()).not.toContain('publish');
-      subscriber.close();
     } finally {
       for (const server of servers.reverse()) await server.stop();
     }

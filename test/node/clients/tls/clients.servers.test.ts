@@ -91,9 +91,8 @@ describe('TLS for clients', () => {
       "(possibly related to argument 'tls-port') - Unable to listen on this port. Check server logs.",
     );
     expect(await client.text('CONFIG', 'SET', 'port', '0', 'tls-port', plainPort)).toBe('OK');
-    const moved = await RawConnection.open(plainPort, '127.0.0.1', secure);
+    using moved = await RawConnection.open(plainPort, '127.0.0.1', secure);
     expect(await moved.text('CONFIG', 'SET', 'tls-port', port, 'port', plainPort)).toBe('OK');
-    moved.close();
     client.close();
   });
 
@@ -323,7 +322,7 @@ describe('TLS for clients', () => {
       },
       log: (line) => lines.push(line),
     });
-    const client = await RawConnection.open(replica.port);
+    using client = await RawConnection.open(replica.port);
     await until(
       () => lines.some((line) => /Error condition on socket for SYNC: .*certificate/.test(line)),
       'the untrusted certificate to be rejected',
@@ -341,7 +340,6 @@ describe('TLS for clients', () => {
     await client.text('CLIENT', 'KILL', 'TYPE', 'master');
     await until(() => log.join('').includes('certificate verify failed (DEPTH_ZERO'), 'the refusal');
     expect(lines.every((line) => line.indexOf('\n') === line.length - 1)).toBe(true);
-    client.close();
     await replica.close();
   });
 

@@ -37,11 +37,10 @@ describeOn(['redis-8', 'valkey-8', 'valkey-9'], (server) => {
       [first, second],
       [second, first],
     ] as const) {
-      const subscriber = await Subscriber.open(reader.port);
+      using subscriber = await Subscriber.open(reader.port);
       await subscriber.take(':1\r\n', 'SUBSCRIBE news');
       await sender.text('PUBLISH', 'news', `from ${sender.port}`);
       await subscriber.untilEnd(`from ${sender.port}`);
-      subscriber.close();
     }
 
     await failOver(first, third);

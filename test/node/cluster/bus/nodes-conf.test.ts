@@ -201,14 +201,13 @@ describe('a node that cannot save nodes.conf', () => {
       argv: ['--port', String(port), '--cluster-enabled', 'yes', '--dir', own, '--bind', '127.0.0.1'],
       log: (line) => log.push(line),
     });
-    const client = await RawConnection.open(port);
+    using client = await RawConnection.open(port);
     rmSync(own, { recursive: true });
     const refusal = await client.call('CLUSTER', 'SAVECONFIG');
     expect(String(refusal)).toContain('error saving the cluster node config: No such file or directory');
     await client.call('CLUSTER', 'ADDSLOTS', 1).catch(() => undefined);
     expect(await node.ended).toBe(1);
     expect(log.join('')).toContain("Fatal: can't update cluster config file.");
-    client.close();
   });
 });
 

@@ -1,16 +1,11 @@
 /** MIGRATE between a bundled node and redis-server, and to targets that fail. */
 
 import { describe, expect, it } from 'vitest';
-import { inTier, needs } from '../../../helpers/servers/engines.ts';
-import {
-  contentsOf,
-  differences,
-  type StandaloneEngine,
-  startForTest,
-} from '../../../helpers/servers/standalone.ts';
+import { inTier, needs, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { contentsOf, differences, startForTest } from '../../../helpers/servers/standalone.ts';
 import { messageOf } from './migrate.shared.ts';
 
-const pairs: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
+const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
   ['bundled', 'redis-server'],
   ['redis-server', 'bundled'],
   ['bundled', 'bundled'],

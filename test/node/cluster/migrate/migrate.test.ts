@@ -238,8 +238,7 @@ describe('MIGRATE of a bundled node', () => {
     const source = await startForTest('bundled');
     const target = await fakeTarget(() => '');
     await source.client.text('SET', 'a', '1');
-    const other = await RawConnection.open(source.port);
-    onTestFinished(() => other.close());
+    using other = await RawConnection.open(source.port);
     const migration = source.client.call('MIGRATE', '127.0.0.1', target.port, 'a', 0, 5000);
     await until(() => target.received.length > 0, 'the key on its way');
     await other.text('REPLICAOF', '127.0.0.1', 1);

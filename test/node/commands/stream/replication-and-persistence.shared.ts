@@ -1,14 +1,11 @@
 import type { Random } from '../../../../src/core/random.ts';
-import {
-  type Standalone,
-  type StandaloneEngine,
-  startUndelayed,
-} from '../../../helpers/servers/standalone.ts';
+import type { TestEngine } from '../../../helpers/servers/engines.ts';
+import { type Standalone, startUndelayed } from '../../../helpers/servers/standalone.ts';
 
 export const seed = 20261217;
 export const KEYS = ['s', 't'];
 
-export function start(engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> {
+export function start(engine: TestEngine, ...directives: string[]): Promise<Standalone> {
   const release = engine === 'bundled' ? ['--compatibility', 'redis-7.0'] : [];
   return startUndelayed(engine, ...release, ...directives);
 }

@@ -252,11 +252,10 @@ describe('loading an append only file', () => {
       argv: ['--dir', dir, '--bind', '127.0.0.1', '--appendonly', 'yes', '--key-load-delay', '2000'],
       onListening: (listening) => {
         void (async () => {
-          const client = await RawConnection.open(listening.port);
+          using client = await RawConnection.open(listening.port);
           const ping = String(await client.call('PING'));
           const loading = String(await client.call('INFO', 'persistence'));
           early = { ping, loading };
-          client.close();
         })();
       },
     });
@@ -282,17 +281,15 @@ describe('loading an append only file', () => {
       log: (line) => log.push(line),
       onListening: ({ port }) => {
         void (async () => {
-          const client = await RawConnection.open(port);
+          using client = await RawConnection.open(port);
           await until(() => log.join('').includes('Slow script detected'), 'the script to be slow');
           early = String(await client.call('PING'));
-          client.close();
         })();
       },
     });
     expect(early).toContain('LOADING');
-    const client = await RawConnection.open(node.port);
+    using client = await RawConnection.open(node.port);
     expect(await client.text('MGET', 'x', 'n')).toBe('yz,1');
-    client.close();
     await node.close();
   });
 

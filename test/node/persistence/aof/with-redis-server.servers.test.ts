@@ -4,15 +4,9 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { allTypeCommands } from '../../../helpers/data/all-types.ts';
 import { tempDir } from '../../../helpers/data/temp-dirs.ts';
-import { needs } from '../../../helpers/servers/engines.ts';
+import { needs, type TestEngine } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import {
-  type Standalone,
-  type StandaloneEngine,
-  shutDown,
-  startForTest,
-  startLoaded,
-} from '../../../helpers/servers/standalone.ts';
+import { type Standalone, shutDown, startForTest, startLoaded } from '../../../helpers/servers/standalone.ts';
 
 const LATER_MS = Date.now() + 3_600_000;
 
@@ -30,7 +24,7 @@ async function rewritten(server: Standalone): Promise<void> {
   expect(await server.info('aof_last_bgrewrite_status')).toBe('ok');
 }
 
-const engines: readonly (readonly [StandaloneEngine, StandaloneEngine])[] = [
+const engines: readonly (readonly [TestEngine, TestEngine])[] = [
   ['bundled', 'redis-server'],
   ['redis-server', 'bundled'],
   ['bundled', 'bundled'],
@@ -42,7 +36,7 @@ describe('append only files shared with redis-server', needs('redis-server'), ()
     dir = tempDir();
   });
 
-  const start = (engine: StandaloneEngine, ...directives: string[]): Promise<Standalone> =>
+  const start = (engine: TestEngine, ...directives: string[]): Promise<Standalone> =>
     startLoaded(engine, '--dir', dir, '--appendonly', 'yes', ...directives);
   const check = (): string => {
     const manifest = join(dir, 'appendonlydir', 'appendonly.aof.manifest');
