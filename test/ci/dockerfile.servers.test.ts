@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { freePorts, portsFrom } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
+import { portsFrom } from '../../src/core/ports.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { outputOf } from '../helpers/programs/run.ts';
+import { freePort } from '../helpers/servers/servers.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const nodeCount = 6;
@@ -16,7 +16,7 @@ const nodeCount = 6;
 /** Returns the first of several free ports in a row. */
 async function firstOfFreePorts(): Promise<number> {
   for (;;) {
-    const [first = 0] = await freePorts(1, systemRandom);
+    const first = await freePort();
     const free = await portsFrom(first, nodeCount).catch(() => undefined);
     if (free !== undefined) return first;
   }

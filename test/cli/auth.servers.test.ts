@@ -15,13 +15,11 @@ const keys = Array.from({ length: 200_000 }, (_, index) => `{${index}}`).filter(
 
 describeOn(serversAnd('redis-6'), (engine) => {
   let live: LiveCluster;
-  let first: string;
   beforeAll(async () => {
     live = await startCluster(3, {
       engine,
       password,
     });
-    first = live.addresses[0] ?? '';
     for (const port of live.ports) {
       using connection = await RawConnection.open(port);
       await connection.text('AUTH', password);
@@ -49,13 +47,13 @@ describeOn(serversAnd('redis-6'), (engine) => {
     ['the environment', [], { REDISCLI_AUTH: password }],
     ['user and password', ['--user', 'bob', '-a', userPassword], {}],
   ])('accepts the password from %s', async (_, words, env) => {
-    const ran = checked(await trib(['check', first, ...words], { env }));
+    const ran = checked(await trib(['check', live.seed, ...words], { env }));
     expect([ran.code, ran.stderr]).toEqual([0, '']);
   });
 
   it('accepts the password in the address', async () => {
-    expect(checked(await trib(['check', `redis://:${password}@${first}`])).code).toBe(0);
-    expect(checked(await trib(['check', `redis://bob:${userPassword}@${first}`])).code).toBe(0);
+    expect(checked(await trib(['check', `redis://:${password}@${live.seed}`])).code).toBe(0);
+    expect(checked(await trib(['check', `redis://bob:${userPassword}@${live.seed}`])).code).toBe(0);
   });
 
   it.each<[string, string[]]>([
@@ -64,10 +62,10 @@ describeOn(serversAnd('redis-6'), (engine) => {
     ['an unknown user', ['--user', 'nobody', '-a', userPassword]],
     ['a user without permission', ['--user', 'eve', '-a', userPassword]],
   ])('exits 4 with a hint after %s', async (_, words) => {
-    const ran = checked(await trib(['check', first, ...words]));
+    const ran = checked(await trib(['check', live.seed, ...words]));
     expect([ran.code, ran.stdout]).toEqual([4, '']);
     expect(ran.stderr).toMatch(/REDISCLI_AUTH|password/);
-    const json = checked(await trib(['check', first, '--json', ...words]));
+    const json = checked(await trib(['check', live.seed, '--json', ...words]));
     expect([json.code, JSON.parse(json.stdout).error.code]).toEqual([4, 'auth']);
   });
 
@@ -81,7 +79,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       const [from, to] = name === 'another user' ? [1, 0] : [0, 1];
       const ends = ['--from', live.idOf(from), '--to', live.idOf(to), '--slots', '10'];
       const moved = checked(
-        await trib(['reshard', first, ...ends, '--yes', '--events', '--plan', file, ...words]),
+        await trib(['reshard', live.seed, ...ends, '--yes', '--events', '--plan', file, ...words]),
       );
       expect(moved.code).toBe(0);
       expect(moved.stdout).toContain(`"slots":10,"keys":${keys.length}`);
@@ -108,7 +106,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
     [['call', 'FIRST', '-a', password, 'config', 'set', 'masterauth', password]],
     [['call', 'FIRST', '-a', password, 'auth', password]],
   ])('never prints the password after a mistyped flag: %j', async (words) => {
-    const typed = words.map((word) => (word === 'FIRST' ? first : word));
+    const typed = words.map((word) => (word === 'FIRST' ? live.seed : word));
     for (const mode of [[], ['--json'], ['--events']]) {
       const ran = checked(await trib([...typed, ...mode]));
       if (typed[0] !== 'call') expect([2, 3]).toContain(ran.code);

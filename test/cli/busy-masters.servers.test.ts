@@ -121,13 +121,12 @@ it('import, restore, sync and verify give way on busy servers only', needs('redi
   await server.client.call('DEBUG', 'POPULATE', keys, 'key', 100);
   await server.client.call('SAVE');
   const [, dir] = (await server.client.call('CONFIG', 'GET', 'dir')) as Buffer[];
-  const [seed = ''] = live.addresses;
-  const ends = [seed, '--from', `127.0.0.1:${server.port}`];
+  const ends = [live.seed, '--from', `127.0.0.1:${server.port}`];
   const runAll = async (stateDir: string): Promise<number[][]> => {
     const ports: number[][] = [];
     for (const words of [
       ['import', ...ends, '--copy'],
-      ['restore', String(dir), seed],
+      ['restore', String(dir), live.seed],
       ['sync', ...ends, '--once', '--state-dir', join(live.dir, stateDir)],
       ['verify', ...ends],
     ]) {

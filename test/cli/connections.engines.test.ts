@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -29,8 +29,7 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
     ['followed by another', (a, b) => [a, b]],
   ])('works with an address %s', async (_, seedsOf) => {
     const [a = '', b = ''] = live.addresses;
-    const ran = await withPassword(['info', ...seedsOf(a, b)]);
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    const ran = await cleanly(withPassword(['info', ...seedsOf(a, b)]));
     expect(ran.stdout).toContain('[OK] 0 keys in 3 masters.');
   });
 
@@ -42,8 +41,7 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
     ["from Redis's environment", [], '', { REDISCLI_AUTH: password }],
     ['from the flag before the environment', ['--pass', password], '', { REDISCLI_AUTH: 'wrong' }],
   ])('accepts the password %s', async (_, words, input, env) => {
-    const ran = await trib(['info', live.addresses[0] ?? '', ...words], { input, env });
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    const ran = await cleanly(trib(['info', live.addresses[0] ?? '', ...words], { input, env }));
     expect(ran.stdout).not.toContain(password);
   });
 
@@ -94,16 +92,9 @@ describeOnRedis7('connecting to a cluster', (redis7) => {
     expect(await on(2, 'SET', 'foo', 'bar')).toBe('OK');
     const seed = `localhost:${live.ports[0]}`;
     const all = ['--from', live.idOf(2), '--to', `host-0.example:${live.ports[0]}`];
-    const moved = await withPassword([
-      'reshard',
-      seed,
-      ...all,
-      '--slots',
-      String(slot - 10923 + 1),
-      '--yes',
-      '--json',
-    ]);
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    const moved = await cleanly(
+      withPassword(['reshard', seed, ...all, '--slots', String(slot - 10923 + 1), '--yes', '--json']),
+    );
     expect(JSON.parse(moved.stdout)).toMatchObject({ ok: true, keys: 1 });
     expect(await on(0, 'GET', 'foo')).toBe('bar');
   });
@@ -113,8 +104,7 @@ describeOnRedis7('nodes that announce wrong ports', (redis7) => {
   it('are reached at the given addresses', async () => {
     await using live = await startCluster(3, redis7);
     await textsOf(live, 'CONFIG', 'SET', 'cluster-announce-port', '1');
-    const [first = ''] = live.addresses;
-    const alone = async (): Promise<string> => (await trib(['check', first])).stdout;
+    const alone = async (): Promise<string> => (await trib(['check', live.seed])).stdout;
     await until(async () => /Node 127.0.0.1:1 is unreachable/.test(await alone()), 'the ports to be known');
     // A node that learns another port of a peer connects to it again.
     const isLinked = (text: string): boolean => text.match(/:1@.* connected/g)?.length === 3;

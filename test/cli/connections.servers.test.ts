@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { listen } from '../helpers/fakes/listen.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
 import { startAlone, textAt } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -17,8 +17,7 @@ describe('connecting to a cluster', () => {
   it('skips a node that accepts connections but never replies', async () => {
     await using silent = await listen();
     const startMs = performance.now();
-    const ran = await withPassword(['info', `127.0.0.1:${silent.port}`, live.addresses[0] ?? '']);
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    await cleanly(withPassword(['info', `127.0.0.1:${silent.port}`, live.addresses[0] ?? '']));
     expect(performance.now() - startMs).toBeLessThan(12_000);
   });
 

@@ -7,22 +7,20 @@ import { codeWords, documented, documents, nodes } from './output-reference.shar
 describe('docs/output.md', () => {
   describe('compared with the output of commands', needs('redis-server'), () => {
     let live: LiveCluster;
-    let seed = '';
     beforeAll(async () => {
       live = await startCluster(3, { engine: 'redis-server' });
-      seed = live.addresses[0] ?? '';
     });
     afterAll(() => live?.stop());
 
     const commands = (): string[][] => [
-      ['check', seed],
-      ['info', seed],
-      ['nodes', seed],
-      ['slots', seed],
-      ['call', seed, 'ping'],
-      ['rebalance', seed, '--dry-run'],
-      ['reshard', seed, '--from', seed, '--to', live.addresses[1] ?? '', '--slots', '2', '--yes'],
-      ['reshard', seed, '--nonsense'],
+      ['check', live.seed],
+      ['info', live.seed],
+      ['nodes', live.seed],
+      ['slots', live.seed],
+      ['call', live.seed, 'ping'],
+      ['rebalance', live.seed, '--dry-run'],
+      ['reshard', live.seed, '--from', live.seed, '--to', live.addresses[1] ?? '', '--slots', '2', '--yes'],
+      ['reshard', live.seed, '--nonsense'],
     ];
 
     it('lists all fields of --json', async () => {

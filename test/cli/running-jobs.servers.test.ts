@@ -17,12 +17,11 @@ const keysEach = 20;
 const jobsOf = (live: LiveCluster, change?: PaceChange): Promise<readonly PacedJob[]> =>
   changePace({ seeds: live.ports.slice(0, 1).map((port) => ({ host: '127.0.0.1', port })), change });
 let live: LiveCluster;
-let seed: string;
 let running: RunningProgram | undefined;
 
 const startReshard = async (...flags: string[]): Promise<RunningProgram> => {
   const ends = ['--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)];
-  const program = startTrib(['reshard', seed, ...ends, '--engine', 'migrate', '--yes', ...flags]);
+  const program = startTrib(['reshard', live.seed, ...ends, '--engine', 'migrate', '--yes', ...flags]);
   running = program;
   const hasMoved = async () => ((await jobsOf(live))[0]?.slots.done ?? 0) > 0 || sleep(200, false);
   await until(hasMoved, 'slots to be moved');
@@ -40,7 +39,6 @@ const expectAllMoved = async (before: readonly number[], program: RunningProgram
 function useSetUp(engine: TestEngine): void {
   beforeEach(async () => {
     live = await startCluster(3, { engine });
-    seed = live.addresses[0] ?? '';
     await fillSlots(live, slots, keysEach);
   });
   afterEach(async () => {
@@ -60,16 +58,16 @@ describe('Beside a job', () => {
     const before = await slotCountsOf(live);
     const program = await startReshard('--rate', '100');
     for (const words of [
-      ['reshard', seed, '--from', live.idOf(2), '--to', live.idOf(1), '--slots', '5', '--yes'],
-      ['rebalance', seed, '--weight', `${live.idOf(2)}=3`, '--yes'],
-      ['drain', seed, live.idOf(2), '--yes'],
+      ['reshard', live.seed, '--from', live.idOf(2), '--to', live.idOf(1), '--slots', '5', '--yes'],
+      ['rebalance', live.seed, '--weight', `${live.idOf(2)}=3`, '--yes'],
+      ['drain', live.seed, live.idOf(2), '--yes'],
     ]) {
       const { code, stderr } = await trib(words);
       const job = `A reshard has been running since \\d\\d:\\d\\d \\(\\d+ s\\) on \\S+, process ${program.pid}: \\d+ of 100 slots`;
       expect([words[0], code, stderr]).toEqual([words[0], 5, expect.stringMatching(job)]);
       expect(stderr).not.toMatch(/\bfix\b/);
     }
-    const paused = await trib(['pace', seed, '--pause', '--max-pause', '2']);
+    const paused = await trib(['pace', live.seed, '--pause', '--max-pause', '2']);
     expect([paused.code, paused.stdout]).toEqual([
       0,
       expect.stringContaining('Paused; at most 100 keys a second, pauses up to 2 ms, at most 15% of'),
@@ -81,12 +79,12 @@ describe('Beside a job', () => {
       [former, now] = [now, await keysDone()];
       return now === former;
     }, 'the move to pause');
-    const shown = await trib(['pace', seed, '--json']);
+    const shown = await trib(['pace', live.seed, '--json']);
     expect(JSON.parse(shown.stdout).jobs).toMatchObject([{ keys: { done: now }, limits: { paused: true } }]);
     expect(program.hasEnded).toBe(false);
-    expect((await trib(['pace', seed, '--continue', '--rate', '0'])).code).toBe(0);
+    expect((await trib(['pace', live.seed, '--continue', '--rate', '0'])).code).toBe(0);
     await expectAllMoved(before, program);
-    const none = await trib(['pace', seed, '--pause']);
+    const none = await trib(['pace', live.seed, '--pause']);
     expect([none.code, none.stderr]).toEqual([1, expect.stringContaining('No trib is changing')]);
   });
 
@@ -95,10 +93,10 @@ describe('Beside a job', () => {
     const program = await startReshard('--rate', '100');
     await live.call(0, 'CLUSTER', 'SETSLOT', 16_000, 'IMPORTING', live.idOf(2));
     await live.call(2, 'CLUSTER', 'SETSLOT', 16_000, 'MIGRATING', live.idOf(0));
-    const fixed = await expectDone('fix', seed, '--yes');
+    const fixed = await expectDone('fix', live.seed, '--yes');
     expect(fixed).toMatch(/being moved: A reshard has been running .*skipped/);
     expect(String(await live.linesOf(2))).not.toContain('[16000');
-    expect((await trib(['pace', seed, '--rate', '0'])).code).toBe(0);
+    expect((await trib(['pace', live.seed, '--rate', '0'])).code).toBe(0);
     const [first = 0, second = 0, third = 0] = before;
     await expectAllMoved([first + 1, second, third - 1], program);
   });
@@ -108,7 +106,7 @@ describe('Beside a job', () => {
     program.signal('SIGKILL');
     await program.ended;
     expect(await countOpenSlots(live)).toBeGreaterThan(0);
-    await expectDone('fix', seed, '--yes');
+    await expectDone('fix', live.seed, '--yes');
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
 });
@@ -121,7 +119,7 @@ describe('Beside a real process', needs('redis-server'), () => {
     const program = await startReshard('--rate', '400');
     program.signal('SIGSTOP');
     const open = await countOpenSlots(live);
-    const fixed = await trib(['fix', seed, '--yes']);
+    const fixed = await trib(['fix', live.seed, '--yes']);
     expect([fixed.code, fixed.stdout]).toEqual([0, expect.stringMatching(/suspended.*skipped/)]);
     expect([open > 0, await countOpenSlots(live)]).toEqual([true, open]);
     program.signal('SIGCONT');
@@ -141,10 +139,10 @@ describe('Beside a real process', needs('redis-server'), () => {
       String(slots),
     ];
     const options = ['--cluster-yes', '--cluster-pipeline', '1'];
-    const program = startProgram('redis-cli', ['--cluster', 'reshard', seed, ...ends, ...options]);
+    const program = startProgram('redis-cli', ['--cluster', 'reshard', live.seed, ...ends, ...options]);
     onTestFinished(() => void program.signal('SIGKILL'));
     await until(async () => (await countOpenSlots(live)) > 0, 'a slot to be open');
-    const fixed = await trib(['fix', seed, '--yes']);
+    const fixed = await trib(['fix', live.seed, '--yes']);
     expect([program.hasEnded, fixed.code, fixed.stderr]).toEqual([false, 0, '']);
     expect(fixed.stdout).toMatch(/another tool is connected to .*skipped/);
     const { code } = await program.ended;

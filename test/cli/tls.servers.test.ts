@@ -3,12 +3,10 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
-import { type Ran, redisCli, trib } from '../helpers/programs/run.ts';
+import { cleanly, type Ran, redisCli, trib } from '../helpers/programs/run.ts';
 import { Authority } from '../helpers/servers/certificates.ts';
 import { describeOn, serversAnd } from '../helpers/servers/engines.ts';
-import { type Servers, startServers } from '../helpers/servers/servers.ts';
+import { freePort, type Servers, startServers } from '../helpers/servers/servers.ts';
 
 const password = 'hunter2-is-secret';
 
@@ -20,7 +18,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
     const tls: string[] = [];
 
     const start = async (cert: string, key: string, clients: string): Promise<number> => {
-      const [port = 0] = await freePorts(1, systemRandom);
+      const port = await freePort();
       const directives = [
         ['tls-port', String(port)],
         ['tls-cert-file', cert],
@@ -54,8 +52,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
     it('create, reshard and check work', async () => {
       const addresses = ports.map((port) => `127.0.0.1:${port}`);
       const [first = '', second = ''] = addresses;
-      const made = await run(['create', ...addresses, '--yes', '--wait', ...tls]);
-      expect([made.code, made.stderr]).toEqual([0, '']);
+      await cleanly(run(['create', ...addresses, '--yes', '--wait', ...tls]));
       const keys = Array.from({ length: 40 }, (_, index) => `{06S}${index}`);
       for (const key of keys.slice(0, 3))
         expect((await cli(ports[0] ?? 0, 'set', key, key)).stdout).toBe('OK\n');
@@ -66,8 +63,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
 
       const file = join(authority.dir, 'plan.json');
       const ends = ['--from', first, '--to', second, '--slots', '10', '--yes', '--plan', file];
-      const moved = await run(['reshard', `rediss://${first}`, ...ends, ...tls, '--json']);
-      expect([moved.code, moved.stderr]).toEqual([0, '']);
+      const moved = await cleanly(run(['reshard', `rediss://${first}`, ...ends, ...tls, '--json']));
       expect(JSON.parse(moved.stdout)).toMatchObject({ ok: true, slots: 10, keys: keys.length });
       expect(await readFile(file, 'utf8')).not.toMatch(/hunter2|\.key|\.crt/);
 
@@ -109,8 +105,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
         const [plain = '', second = ''] = nodes.map(({ addresses }) => addresses[0] ?? '');
         // The second master received slot 0 above; the lowest slots move first.
         const ends = ['--from', second, '--to', plain, '--slots', '5', '--yes', '--json'];
-        const moved = await run(['reshard', plain, ...ends]);
-        expect([moved.code, moved.stderr]).toEqual([0, '']);
+        const moved = await cleanly(run(['reshard', plain, ...ends]));
         expect(JSON.parse(moved.stdout)).toMatchObject({ ok: true, slots: 5, keys: 40 });
         expect((await cli(ports[0] ?? 0, 'get', '{06S}39')).stdout).toBe('{06S}39\n');
       },
@@ -171,8 +166,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
         const refused = await run(['info', address, '--tls', '--cacert', authority.cert]);
         expect(refused.stderr).toContain(`The certificate of ${address} ${message}`);
         expect(refused.code).toBe(4);
-        const taken = await run(['info', address, '--tls', '--insecure']);
-        expect([taken.code, taken.stderr]).toEqual([0, '']);
+        await cleanly(run(['info', address, '--tls', '--insecure']));
       }
       const ours = ['--tls', '--cacert', authority.cert, '--cert', foreign.cert, '--key', foreign.key];
       const refused = await run(['info', `127.0.0.1:${ports[0]}`, ...ours]);
@@ -206,8 +200,7 @@ describeOn(serversAnd('redis-6'), (engine) => {
       symlinkSync(authority.cert, join(folder, `${hash.stdout.trim()}.0`));
       for (const env of [{ SSL_CERT_FILE: authority.cert }, { SSL_CERT_DIR: `/nowhere:${folder}` }]) {
         const words = ['info', address, ...identity];
-        const ran = await trib(words, { env: { REDISCLI_AUTH: password, ...env } });
-        expect([ran.code, ran.stderr]).toEqual([0, '']);
+        await cleanly(trib(words, { env: { REDISCLI_AUTH: password, ...env } }));
       }
       // OpenSSL ignores files without a hashed name.
       const unhashed = await trib(['info', address, ...identity], {

@@ -1,11 +1,11 @@
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ConnectionLost, ReplyError } from '../../src/client/command.ts';
 import { type ClientOptions, defaultClientOptions, NodeClient } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { Address } from '../../src/protocol/text/addresses.ts';
 import { listen } from '../helpers/fakes/listen.ts';
 import { type Script, type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { testPool } from '../helpers/fakes/step-context.ts';
 
 async function serve(script: Script): Promise<ScriptedServer> {
   const server = await scriptedServer(script);
@@ -155,8 +155,7 @@ describe('NodeClient', () => {
 
   it('is shared per node and purpose in a ClientPool', async () => {
     const server = await serve(() => '+OK\r\n');
-    const pool = new ClientPool(defaultClientOptions, systemClock);
-    onTestFinished(() => pool.close());
+    const pool = testPool();
     const node = { id: '', address: server.address };
     expect(pool.at(node)).toBe(pool.at({ ...node }));
     expect(pool.at(node)).not.toBe(pool.at(node, 'migrate'));

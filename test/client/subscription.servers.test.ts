@@ -5,17 +5,15 @@ import { ClientPool } from '../../src/client/pool.ts';
 import { Subscription } from '../../src/client/subscription.ts';
 import { tlsSettings } from '../../src/client/tls.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import { freePorts } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
 import { findServer } from '../../src/survey/addresses.ts';
 import { Authority } from '../helpers/servers/certificates.ts';
-import { startServers, until } from '../helpers/servers/servers.ts';
+import { freePort, startServers, until } from '../helpers/servers/servers.ts';
 
 describe('a subscription', () => {
   it('receives messages over TLS, and reports that its connection broke', async () => {
     const authority = new Authority();
     const { cert, key } = authority.sign('node');
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const directives = [
       ['tls-port', String(port)],
       ['tls-cert-file', cert],

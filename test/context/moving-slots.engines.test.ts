@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { TribEvent } from '../../src/context/events.ts';
 import { check } from '../../src/operations/check/run.ts';
 import { reshard } from '../../src/operations/reshard/run.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -21,8 +21,7 @@ describeOnRedis7('movingSlots', (redis7) => {
 
   const seeds = () => live.ports.map((port) => ({ host: '127.0.0.1', port }));
   const moves = async () => {
-    const events: TribEvent[] = [];
-    for await (const event of check({ seeds: seeds() })) events.push(event);
+    const events = await eventsOf(check({ seeds: seeds() }));
     return events.flatMap((event) => (event.type === 'slots-moving' ? event.moves : []));
   };
 

@@ -7,13 +7,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { freePorts, portsFrom } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
+import { portsFrom } from '../../src/core/ports.ts';
 import { SENTINEL_PORT_OFFSET } from '../../src/operations/up/group.ts';
 import { type Ran, tribScript } from '../helpers/programs/run.ts';
 import { textAt } from '../helpers/servers/clusters.ts';
 import type { TestEngine } from '../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../helpers/servers/servers.ts';
+import { freePort, type Servers, startServers, until } from '../helpers/servers/servers.ts';
 
 /** A program in the background. */
 export interface Running {
@@ -256,7 +255,7 @@ const firstEphemeralPort = 32_768;
 /** Returns free ports in a row, as `trib up --port` takes them. Ports for Sentinels above them are free too. */
 async function consecutivePorts(count: number, sentinels: number): Promise<number[]> {
   for (let attempt = 1; ; attempt++) {
-    const [first = 0] = await freePorts(1, systemRandom);
+    const first = await freePort();
     // An outgoing connection could take an ephemeral port before the Sentinel does.
     if (sentinels > 0 && first + SENTINEL_PORT_OFFSET + sentinels > firstEphemeralPort) continue;
     try {

@@ -1,14 +1,9 @@
 import { expect, it } from 'vitest';
 import { withContext } from '../../src/engine/with-context.ts';
-import { apply, type Plan, reshard, type TribEvent } from '../../src/index.ts';
+import { apply, type Plan, reshard } from '../../src/index.ts';
 import { defaultMoveOptions } from '../../src/plan/plan.ts';
 import { startCluster } from '../../src/testing/index.ts';
-
-async function eventsOf(operation: AsyncIterable<TribEvent>): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
-  for await (const event of operation) events.push(event);
-  return events;
-}
+import { eventsOf } from '../helpers/programs/events-of.ts';
 
 it('obeys options that are methods and getters of a class', async () => {
   await using cluster = await startCluster();

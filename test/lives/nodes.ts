@@ -4,12 +4,11 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BUS_PORT_OFFSET, freePorts } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
+import { BUS_PORT_OFFSET } from '../../src/core/ports.ts';
 import { RawConnection, type RawReply } from '../helpers/clients/raw-connection.ts';
 import type { CertificateFiles } from '../helpers/servers/certificates.ts';
 import { programOf } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { freePort, until } from '../helpers/servers/servers.ts';
 import { ADMIN_USER, APP_USER, PASSWORD, type Settings } from './settings.ts';
 
 export interface TlsFiles extends CertificateFiles {
@@ -160,7 +159,7 @@ export class Nodes {
 
   async #reservePort(): Promise<number> {
     for (;;) {
-      const [port = 0] = await freePorts(1, systemRandom);
+      const port = await freePort();
       const pair = [port, port + BUS_PORT_OFFSET];
       if (pair.some((one) => reserved.has(one))) continue;
       for (const one of pair) reserved.add(one);

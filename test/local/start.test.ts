@@ -9,7 +9,7 @@ import { isRunning, prepareNodeProcess, stopProcesses, waitUntilReady } from '..
 import { startNodes } from '../../src/local/start.ts';
 import { defaultDir, ensureDir, readState, writeState } from '../../src/local/state.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { freePort, until } from '../helpers/servers/servers.ts';
 import { startNodeProcess } from '../helpers/servers/start-process.ts';
 
 let dir: string;
@@ -33,7 +33,7 @@ describe('ports', () => {
   });
 
   it('are named in the error if they or their bus ports are taken', async () => {
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const closePort = await listenOn(port);
     await expect(portsFrom(port, 2)).rejects.toThrow(`The port ${port} on 127.0.0.1 is taken`);
     await closePort();
@@ -82,7 +82,7 @@ describe('processes', () => {
       [process.execPath, '-e', 'console.log("no luck today"); process.exit(3)'],
       dir,
     );
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     await expect(waitUntilReady(node, port, dir, systemClock)).rejects.toThrow(
       `The node on port ${port} ended at its start (exit 3): no luck today`,
     );
@@ -91,7 +91,7 @@ describe('processes', () => {
 
 describe('the folder of a node', () => {
   it('is never an existing one, which stays unchanged', async () => {
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     mkdirSync(join(dir, String(port)));
     const request = {
       engine: 'bundled',

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { run } from '../helpers/programs/run.ts';
+import { cleanly, run } from '../helpers/programs/run.ts';
 import { dir, useSetUp } from './completion.shared.ts';
 
 useSetUp();
@@ -15,8 +15,7 @@ describe('completion in bash', () => {
       '_trib',
       `printf "%s\\n" "\${COMPREPLY[@]}"`,
     ];
-    const ran = await run('bash', ['--norc', '-c', program.join('\n')], { cwd: dir });
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    const ran = await cleanly(run('bash', ['--norc', '-c', program.join('\n')], { cwd: dir }));
     return ran.stdout.split('\n').filter((word) => word !== '');
   };
 
@@ -49,8 +48,7 @@ describe('completion in bash', () => {
 describe('completion in zsh and fish', () => {
   for (const shell of ['zsh', 'fish'] as const) {
     it(`${shell} parses its script`, async () => {
-      const ran = await run(shell, ['-n', join(dir, shell)]);
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      await cleanly(run(shell, ['-n', join(dir, shell)]));
     });
   }
 });

@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
-import { afterEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/core/ports.ts';
 import { systemRandom } from '../../src/core/random.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
@@ -13,18 +13,13 @@ import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
 
-let live: LiveCluster | undefined;
-afterEach(async () => {
-  await live?.stop();
-  live = undefined;
-});
-
 describeOnRedis7('trib create', (redis7) => {
   async function alone(
     count: number,
     directives: readonly (readonly [string, string])[] = [],
   ): Promise<LiveCluster> {
-    live = await startAlone(count, { ...redis7, directives });
+    const live = await startAlone(count, { ...redis7, directives });
+    onTestFinished(live.stop);
     return live;
   }
 

@@ -2,8 +2,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { fix } from '../../src/index.ts';
 import { watch } from '../../src/operations/watch/run.ts';
 import { startSentinel, type TestNode } from '../../src/testing/index.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { paused, problems, run, started } from './diagnosis.shared.ts';
+import { paused, problems, started } from './diagnosis.shared.ts';
 
 async function watchedOnce(seed: TestNode): Promise<string[]> {
   for await (const { findings } of watch({ seeds: [seed], intervalMs: 1000, checksFirst: true }))
@@ -45,14 +46,14 @@ it('check advises --search-multiple-owners for keys that a promoted replica has 
   await until(async () => heir.role === 'master', 'the failover');
   await cluster.ready();
   expect(await problems({ seeds: [owner] })).toMatchObject([advice]);
-  await run(fix({ seeds: [owner], searchOwners: true }));
+  await eventsOf(fix({ seeds: [owner], searchOwners: true }));
   expect([await owner.call('GET', 'key'), await problems({ seeds: [owner] })]).toEqual(['1', []]);
 });
 
 it('fix warns of a master that refuses writes', async () => {
   const { owner, other } = await started({});
   await owner.call('CONFIG', 'SET', 'min-replicas-to-write', 1);
-  expect(await run(fix({ seeds: [other] }))).toContainEqual(
+  expect(await eventsOf(fix({ seeds: [other] }))).toContainEqual(
     expect.objectContaining({
       severity: 'warning',
       message: expect.stringContaining(`${owner.address} refuses writes`),

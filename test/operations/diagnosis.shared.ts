@@ -1,7 +1,9 @@
 /** What the tests of diagnosis.*test.ts share. */
+
 import { expect, onTestFinished } from 'vitest';
-import { check, type Finding, type TribEvent } from '../../src/index.ts';
+import { check, type Finding } from '../../src/index.ts';
 import { type ClusterOptions, startCluster, type TestNode } from '../../src/testing/index.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 
 export async function started(options: ClusterOptions) {
   const cluster = await startCluster(options);
@@ -10,16 +12,10 @@ export async function started(options: ClusterOptions) {
   return { cluster, owner, other: cluster.masters.find((node) => node !== owner) as TestNode };
 }
 
-export async function run(operation: AsyncGenerator<TribEvent>): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
-  for await (const event of operation) events.push(event);
-  return events;
-}
-
 export async function problems(
   options: Parameters<typeof check>[0],
 ): Promise<Pick<Finding, 'severity' | 'message' | 'cure'>[]> {
-  return (await run(check(options)))
+  return (await eventsOf(check(options)))
     .flatMap((event) =>
       event.type === 'checked' || event.type === 'group-checked' ? [...event.findings] : [],
     )

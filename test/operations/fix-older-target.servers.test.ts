@@ -1,28 +1,22 @@
-import { afterEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { slotTags } from '../helpers/data/slot-tags.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
 import { describeOn, type RealServer } from '../helpers/servers/engines.ts';
-import { type Servers, startServers } from '../helpers/servers/servers.ts';
-
-let servers: Servers | undefined;
-let connections: RawConnection[] = [];
-afterEach(async () => {
-  for (const connection of connections) connection.close();
-  connections = [];
-  await servers?.stop();
-  servers = undefined;
-});
+import { startServers } from '../helpers/servers/servers.ts';
 
 /** Servers whose DUMP payloads redis-server 7.0 refuses. */
 const newer: readonly RealServer[] = ['redis-8', 'valkey-9'];
 
 describeOn(newer, (engine) => {
   it('trib fix returns a slot whose keys the target cannot read to its source, with all keys', async () => {
-    servers = await startServers([engine, 'redis-server', 'redis-server'], { nodeTimeoutMs: 3000 });
+    await using servers = await startServers([engine, 'redis-server', 'redis-server'], {
+      nodeTimeoutMs: 3000,
+    });
     const { nodes, addresses } = servers;
     await expectDone('create', ...addresses, '--yes', '--wait');
-    connections = await Promise.all(nodes.map(({ port }) => RawConnection.open(port)));
+    const connections = await Promise.all(nodes.map(({ port }) => RawConnection.open(port)));
+    for (const connection of connections) onTestFinished(() => connection.close());
     const [source, target] = connections as [RawConnection, RawConnection];
     const [sourceId, targetId] = [await source.text('CLUSTER', 'MYID'), await target.text('CLUSTER', 'MYID')];
     const [full, shared, empty] = [5, 6, 7].map((slot) => `{${slotTags()[slot]}}`);

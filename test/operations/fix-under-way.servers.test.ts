@@ -1,8 +1,8 @@
 /** Tests repairs while clients read and write, and after SIGKILL. */
 
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { fix } from '../../src/index.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../helpers/clients/traffic.ts';
@@ -16,20 +16,10 @@ import {
   ownersIn,
 } from '../helpers/faults/broken-states.ts';
 import { faultsOf } from '../helpers/faults/repairs.ts';
-import { trib } from '../helpers/programs/run.ts';
+import { cleanly, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { needs } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-
-let live: LiveCluster | undefined;
-let broken: BrokenCluster | undefined;
-let dir: string | undefined;
-afterEach(async () => {
-  await live?.stop();
-  await broken?.stop();
-  if (dir !== undefined) rmSync(dir, { recursive: true, force: true });
-  [live, broken, dir] = [undefined, undefined, undefined];
-});
 
 const halfMoved = 60;
 /** How often it is killed. */
@@ -57,7 +47,7 @@ async function leaveHalfMoved(cluster: LiveCluster): Promise<number> {
 
 describe('A disturbed repair', needs('redis-server'), () => {
   it('completes half-moved slots while a client finds every key and loses no write', async () => {
-    live = await startCluster(3, { engine: 'redis-server' });
+    await using live = await startCluster(3, { engine: 'redis-server' });
     const tags = slotTags();
     const [port = 0] = live.ports;
     const keyOf = (worker: number, index: number): string =>
@@ -81,8 +71,9 @@ describe('A disturbed repair', needs('redis-server'), () => {
   });
 
   it('is completed by running it again or by trib resume, after SIGKILL at any command', async () => {
-    broken = await BrokenCluster.start('redis-server');
-    dir = tempDir();
+    const broken = await BrokenCluster.start('redis-server');
+    onTestFinished(() => broken.stop());
+    const dir = tempDir();
     const killer = join(import.meta.dirname, '../helpers/faults/crash-after.mjs');
     const countFile = join(dir, 'count');
     const address = `127.0.0.1:${broken.seed.port}`;
@@ -96,13 +87,12 @@ describe('A disturbed repair', needs('redis-server'), () => {
       ]),
     );
     const breakAll = async (): Promise<void> => {
-      await broken?.break(states);
-      broken?.bus.heal();
+      await broken.break(states);
+      broken.bus.heal();
     };
     const countOf = async (...flags: string[]): Promise<number> => {
       const counting = { ...env, CRASH_COUNT: countFile, NODE_OPTIONS: `--import ${killer}` };
-      const ran = await trib([...words, ...flags], { env: counting });
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      await cleanly(trib([...words, ...flags], { env: counting }));
       return Number(readFileSync(countFile, 'utf8'));
     };
     await breakAll();

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
 import { callOwner, type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -92,7 +92,6 @@ describeOnRedis7('trib fix', (redis7) => {
   if (runsSlowTests(redis7.engine))
     it('--big-keys skip leaves a misplaced big key; by default it moves to its owner', async () => {
       await using live = await startCluster(3, redis7);
-      const seed = live.addresses[0] ?? '';
       const [large, small] = ['large', 'small'].map((name) => `{${tags[differing]}}${name}`) as [
         string,
         string,
@@ -108,7 +107,7 @@ describeOnRedis7('trib fix', (redis7) => {
         ['SET', small, 'x'],
         ['CLUSTER', 'SETSLOT', differing, 'STABLE'],
       );
-      const words = ['fix', seed, '--yes', '--search-multiple-owners'];
+      const words = ['fix', live.seed, '--yes', '--search-multiple-owners'];
       const skipped = await trib([...words, '--big-keys', 'skip', '--max-pause', '1']);
       expect([skipped.code, skipped.stderr]).toEqual([
         5,
@@ -118,22 +117,19 @@ describeOnRedis7('trib fix', (redis7) => {
       ]);
       expect(skipped.stderr).toContain('They were not moved, so clients cannot find them.');
       expect([await get(live, small), await get(live, large)]).toEqual(['x', '']);
-      const fixed = await trib(words);
-      expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+      await cleanly(trib(words));
       expect(await get(live, large)).toHaveLength(100_000);
     });
 
   it('refuses while a master is down, except with --fix-with-unreachable-masters', async () => {
     await using live = await startCluster(3, redis7);
-    const seed = live.addresses[0] ?? '';
     await live.kill(2);
-    const refused = await trib(['fix', seed, '--yes']);
+    const refused = await trib(['fix', live.seed, '--yes']);
     expect([refused.code, live.normalise(refused.stderr).split('\n')[0]]).toEqual([
       5,
       'These masters are unreachable and may hold the only copy of some keys: 127.0.0.1:7003.',
     ]);
-    const fixed = await fixWithoutMaster(seed);
-    expect([fixed.code, fixed.stderr]).toEqual([0, '']);
+    const fixed = await cleanly(fixWithoutMaster(live.seed));
     expect(fixed.stdout).toContain('[OK] All 16384 slots covered.');
     const written = await callOwner(live, 'SET', `{${tags[16_000]}}`, 'x');
     expect(written).toBe('OK');

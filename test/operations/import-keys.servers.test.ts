@@ -6,7 +6,7 @@ import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
-import { expectDone, trib } from '../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { type Standalone, startStandalone } from '../helpers/servers/standalone.ts';
@@ -130,8 +130,7 @@ describeOnRedis7('trib import with passwords', (redis7) => {
   ])('reads them from %s', async (_, flags, env, input) => {
     await source.client.text('SET', 'k', 'v');
     const words = ['import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`];
-    const imported = await trib([...words, ...flags, '--yes', '--events'], { env, input });
-    expect([imported.code, imported.stderr]).toEqual([0, '']);
+    const imported = await cleanly(trib([...words, ...flags, '--yes', '--events'], { env, input }));
     expect(await source.client.text('DBSIZE')).toBe('0');
     expect(imported.stdout).not.toMatch(/-secret/);
     expect((await trib(['call', live.addresses[0] ?? '', '-a', password, 'flushall'])).code).toBe(0);

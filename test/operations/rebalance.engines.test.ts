@@ -24,11 +24,9 @@ const seed = 20_251_121;
 describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine) => {
   describe('trib rebalance', () => {
     let live: LiveCluster;
-    let first: string;
     const dataset = makeDataset(5000, seed, Date.now());
     beforeAll(async () => {
       live = await startCluster(3, { spares: 3, engine, directives: staysMaster });
-      first = live.addresses[0] ?? '';
       await loadDataset(live.ports[0] ?? 0, dataset);
     });
     afterAll(() => live?.stop());
@@ -39,16 +37,16 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
     };
 
     it('does nothing in a balanced cluster and prints the line of redis-cli', async () => {
-      const even = await expectDone('rebalance', first);
+      const even = await expectDone('rebalance', live.seed);
       expect(even).toContain('\n*** No rebalancing needed! All nodes are within the 2.00% threshold.\n');
-      const data = JSON.parse((await trib(['rebalance', first, '--json'])).stdout);
+      const data = JSON.parse((await trib(['rebalance', live.seed, '--json'])).stdout);
       expect(data).toMatchObject({ ok: true, operation: 'rebalance', outcome: 'done', slots: 0, keys: 0 });
     });
 
     it('includes masters that were just added, and moves slots to them under traffic', async () => {
       const traffic = startTraffic(live.ports[0] ?? 0, 4);
       await meet(live, [3, 4, 5]);
-      const done = await trib(['rebalance', first, '--use-empty-masters']);
+      const done = await trib(['rebalance', live.seed, '--use-empty-masters']);
       await expectUndisturbed(traffic);
       expect([done.code, done.stderr]).toEqual([0, '']);
       expect(done.stdout).toContain('>>> Rebalancing across 6 nodes. Total weight = 6.00\n');
@@ -63,7 +61,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const ranges = await Promise.all(live.ports.map((_, index) => slotsOf(live, index)));
       expect(ranges.map((text) => text.split(' ').length)).toEqual([1, 1, 1, 1, 1, 1]);
       await expectAllWell();
-      const again = await trib(['rebalance', first, '--use-empty-masters']);
+      const again = await trib(['rebalance', live.seed, '--use-empty-masters']);
       expect(again.stdout).toContain('*** No rebalancing needed!');
     });
 
@@ -71,7 +69,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const [a, b, c] = [live.idOf(0), `:${live.ports[1]}`, live.idOf(2).slice(0, 12)];
       const words = ['--weight', `${a}=2,${b}=0.5`, '--weight', `${c}=0`, `${live.idOf(3)}=1.5`];
       const copies = await countCopies(live);
-      const done = await expectDone('rebalance', first, ...words, '--json');
+      const done = await expectDone('rebalance', live.seed, ...words, '--json');
       await copies.expect(0, done);
       // 16384 slots for a total weight of 6.
       const exact = [5461.33, 1365.33, 0, 4096, 2730.67, 2730.67];
@@ -80,7 +78,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       await expectAllWell();
       const back = await trib([
         'rebalance',
-        first,
+        live.seed,
         '--use-empty-masters',
         '--auto-weights',
         '--threshold',
@@ -97,7 +95,7 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
       const firstSlot = Number(slots.split('-')[0]);
       await fillSlots(live.ports[0] ?? 0, { firstSlot, slots: 400, keysEach: 10, bytesEach: 100 });
       const before = (await textsOf(live, 'DBSIZE')).map(Number);
-      await expectDone('rebalance', first, '--by', 'keys', '--threshold', '5');
+      await expectDone('rebalance', live.seed, '--by', 'keys', '--threshold', '5');
       const after = (await textsOf(live, 'DBSIZE')).map(Number);
       const all = after.reduce((sum, keys) => sum + keys, 0);
       expect(all).toBe(before.reduce((sum, keys) => sum + keys, 0));
@@ -111,13 +109,13 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
     });
 
     it('--by memory balances memory', async () => {
-      const data = JSON.parse((await trib(['rebalance', first, '--by', 'memory', '--json'])).stdout);
+      const data = JSON.parse((await trib(['rebalance', live.seed, '--by', 'memory', '--json'])).stdout);
       expect(data).toMatchObject({ ok: true, plan: { by: 'memory' } });
       const shares: { before: number; after: number; isOff: boolean }[] = data.plan.shares;
       expect(shares.map(({ isOff }) => isOff)).toEqual(shares.map(() => false));
       expect(Math.min(...shares.map(({ before }) => before))).toBeGreaterThan(50_000);
       await expectAllWell();
-      const again = await trib(['rebalance', first, '--by', 'memory', '--threshold', '4']);
+      const again = await trib(['rebalance', live.seed, '--by', 'memory', '--threshold', '4']);
       expect(again.stdout).toContain('*** No rebalancing needed! All nodes are within the 4.00% threshold.');
     });
   });
@@ -125,16 +123,14 @@ describeOn((['bundled', 'redis-server'] as const).filter(runsSlowTests), (engine
 
 describeOnRedis7('trib rebalance without changes', (redis7) => {
   let live: LiveCluster;
-  let first: string;
   beforeAll(async () => {
     live = await startCluster(3, { ...redis7, spares: 1, directives: staysMaster });
-    first = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());
 
   it('--simulate changes nothing', async () => {
     const before = await slotCountsOf(live);
-    const dry = await expectDone('rebalance', first, '--weight', `${live.idOf(2)}=3`, '--simulate');
+    const dry = await expectDone('rebalance', live.seed, '--weight', `${live.idOf(2)}=3`, '--simulate');
     expect(dry).toMatch(/^Moving \d+ slots from \S+ to \S+\n#+$/m);
     expect(dry).toContain('Nothing was changed: this was a dry run.');
     expect(await slotCountsOf(live)).toEqual(before);
@@ -150,7 +146,7 @@ describeOnRedis7('trib rebalance without changes', (redis7) => {
   ])('refuses %s and changes nothing', async (_, words, message) => {
     const before = await slotCountsOf(live);
     const port = String(live.ports[1]);
-    const refused = await trib(['rebalance', first, ...words.map((word) => word.replace('PORT', port))]);
+    const refused = await trib(['rebalance', live.seed, ...words.map((word) => word.replace('PORT', port))]);
     expect([refused.code, refused.stderr.replaceAll(port, 'PORT')]).toEqual([
       2,
       expect.stringContaining(message),
@@ -160,7 +156,7 @@ describeOnRedis7('trib rebalance without changes', (redis7) => {
 
   it('changes nothing while a master does not know a new one; redis-cli fails halfway', async () => {
     await meet(live, [3]);
-    const words = ['rebalance', first, '--use-empty-masters'];
+    const words = ['rebalance', live.seed, '--use-empty-masters'];
     const settled = await trib([...words, '--simulate']);
     expect(settled.stdout).toContain('>>> Rebalancing across 4 nodes.');
     // After CLUSTER FORGET, gossip does not add the node again for a minute.
@@ -173,9 +169,9 @@ describeOnRedis7('trib rebalance without changes', (redis7) => {
     ]);
     expect(await slotCountsOf(live)).toEqual(before);
     if (redis7.engine === 'redis-server') {
-      const theirs = await redisCli(['--cluster', 'rebalance', first, '--cluster-use-empty-masters']);
+      const theirs = await redisCli(['--cluster', 'rebalance', live.seed, '--cluster-use-empty-masters']);
       expect([theirs.code, theirs.stdout]).toEqual([1, expect.stringContaining("I don't know about node")]);
-      expect((await trib(['check', first])).stdout).toContain('has slots in importing state');
+      expect((await trib(['check', live.seed])).stdout).toContain('has slots in importing state');
     }
   });
 });

@@ -7,11 +7,10 @@ import { meet, staysMaster } from './rebalance.shared.ts';
 describe('trib rebalance and redis-cli', needs('redis-server'), () => {
   it('print the same lines, and trib never moves more slots', async () => {
     await using live = await startCluster(3, { engine: 'redis-server', spares: 2, directives: staysMaster });
-    const [first = ''] = live.addresses;
     await meet(live, [3, 4]);
-    const ours = await trib(['rebalance', first, '--use-empty-masters', '--simulate']);
+    const ours = await trib(['rebalance', live.seed, '--use-empty-masters', '--simulate']);
     const theirs = await redisCli([
-      ...['--cluster', 'rebalance', first, '--cluster-use-empty-masters', '--cluster-simulate'],
+      ...['--cluster', 'rebalance', live.seed, '--cluster-use-empty-masters', '--cluster-simulate'],
     ]);
     // biome-ignore lint/suspicious/noControlCharactersInRegex: redis-cli prints colours to a pipe, too.
     const plain = (text: string): string => text.replaceAll(/\u001b\[[\d;]*m/g, '');
@@ -23,7 +22,7 @@ describe('trib rebalance and redis-cli', needs('redis-server'), () => {
     expect(sum(amounts(theirs.stdout)) - sum(amounts(ours.stdout))).toBeLessThan(5);
     const heads = (text: string): string[] => text.split('\n').filter((line) => /^(>>>|\[OK\])/.test(line));
     expect(heads(plain(ours.stdout))).toEqual(heads(plain(theirs.stdout)));
-    const done = await trib(['rebalance', first, '--use-empty-masters']);
+    const done = await trib(['rebalance', live.seed, '--use-empty-masters']);
     expect(done.code).toBe(0);
     await expect(
       live

@@ -1,5 +1,4 @@
-import type { LiveCluster } from '../helpers/servers/clusters.ts';
-import { textAt } from '../helpers/servers/clusters.ts';
+import { type LiveCluster, textAt } from '../helpers/servers/clusters.ts';
 import { until } from '../helpers/servers/servers.ts';
 
 /** Keeps masters without slots from becoming replicas. */

@@ -16,11 +16,10 @@ async function refusalOf(connection: RawConnection): Promise<string> {
 describeOn(allEngines, (engine) => {
   it('check reports a master that refuses writes, with the reason', async () => {
     await using live = await startCluster(3, { engine, processes: true });
-    const [seed = ''] = live.addresses;
     // The owner of "key" (slot 12539) is the third master.
     using third = await RawConnection.open(live.ports[2] ?? 0);
     const findings = async (): Promise<string[]> => {
-      const checked = JSON.parse((await trib(['check', seed, '--json'])).stdout);
+      const checked = JSON.parse((await trib(['check', live.seed, '--json'])).stdout);
       return checked.findings
         .filter(({ kind }: Finding) => kind === 'refuses-writes')
         .map(({ message }: Finding) => message);

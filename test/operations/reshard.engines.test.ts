@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { trib } from '../helpers/programs/run.ts';
+import { cleanly, trib } from '../helpers/programs/run.ts';
 import { slotsOf } from '../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../helpers/servers/engines.ts';
 import { simulated } from '../sim/world/vitest.ts';
@@ -11,18 +11,19 @@ describeOnRedis7('trib reshard', (redis7) => {
   useSetUp(redis7);
 
   it('moves slots with their keys and prints the lines of redis-cli', async () => {
-    const moved = await trib([
-      'reshard',
-      first,
-      '--from',
-      live.idOf(0),
-      '--to',
-      live.idOf(3).slice(0, 12),
-      '--slots',
-      '3',
-      '--yes',
-    ]);
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    const moved = await cleanly(
+      trib([
+        'reshard',
+        first,
+        '--from',
+        live.idOf(0),
+        '--to',
+        live.idOf(3).slice(0, 12),
+        '--slots',
+        '3',
+        '--yes',
+      ]),
+    );
     const lines = live.normalise(moved.stdout).split('\n');
     // Empty slots come first; each line appears when its slot has moved.
     const sortedLines = lines.filter((line) => line.startsWith('Moving slot')).sort();

@@ -1,7 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { expectDone, type Ran, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
+import {
+  cleanly,
+  expectDone,
+  type Ran,
+  redisCli,
+  signalled,
+  trib,
+  wordsToContinue,
+} from '../helpers/programs/run.ts';
 import { describeOnRedis7, describeSimulated } from '../helpers/servers/engines.ts';
 import { countsOf, expectAllWell, first, live, useSetUp } from './reshard.shared.ts';
 
@@ -58,8 +66,7 @@ describeSimulated('an interrupted reshard', (redis7) => {
       await expectAllWell();
       const words = wordsToContinue(ended);
       expect(words.join(' ')).toMatch(/^resume 127\.0\.0\.1:\d+ --yes$/);
-      const rest = await trib(words);
-      expect([rest.code, rest.stderr]).toEqual([0, '']);
+      await cleanly(trib(words));
       expect((await countsOf())[0]).toBe(before + slots);
       await expectAllWell();
       expect((await trib(move(0, 1))).code).toBe(0);

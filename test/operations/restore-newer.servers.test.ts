@@ -3,14 +3,12 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { advicePattern } from '../../src/core/advice.ts';
 import type { TribError } from '../../src/core/errors.ts';
-import { freePorts } from '../../src/core/ports.ts';
-import { systemRandom } from '../../src/core/random.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { NewerServer } from '../helpers/fakes/newer-server.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { startProgram } from '../helpers/programs/running-program.ts';
 import { needs, on, programOf } from '../helpers/servers/engines.ts';
-import { until } from '../helpers/servers/servers.ts';
+import { freePort, until } from '../helpers/servers/servers.ts';
 import { startStandalone } from '../helpers/servers/standalone.ts';
 import { newFolder, refusalOf, useSetUp } from './restore-sources.shared.ts';
 
@@ -30,7 +28,7 @@ async function newerFileWith(key: string): Promise<string> {
 
 /** Runs the advised line with a "newer" redis-server, which removes that header. */
 async function startAdvised({ hint = '' }: TribError): Promise<{ port: number }> {
-  const [port = 0] = await freePorts(1, systemRandom);
+  const port = await freePort();
   const server =
     'redis-server() { tail -c +11 "$2/dump.rdb" > "$2/real"; exec "$REAL" "$@" --dbfilename real; }';
   const line = /^ {2}.*/m.exec(hint)?.[0].replace(/\d+$/, String(port));

@@ -20,6 +20,7 @@ import { Crc64 } from '../../src/protocol/rdb/crc64.ts';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { trib } from '../helpers/programs/run.ts';
 
 let cluster: TestCluster;
@@ -43,8 +44,7 @@ async function contents(): Promise<Record<string, unknown>> {
 }
 
 async function outcomeOf(operation: AsyncIterable<TribEvent>) {
-  const events: TribEvent[] = [];
-  for await (const event of operation) events.push(event);
+  const events = await eventsOf(operation);
   return {
     warnings: events.flatMap((event) => (event.type === 'note' ? [event.message] : [])).join('\n'),
     result: events.find(({ type }) => ['keys-settled', 'verified', 'backup-made'].includes(type)),

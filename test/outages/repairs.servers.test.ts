@@ -1,15 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import {
-  check,
-  defaultMoveOptions,
-  delNode,
-  type Finding,
-  failover,
-  fix,
-  type TribEvent,
-} from '../../src/index.ts';
+import { check, defaultMoveOptions, delNode, type Finding, failover, fix } from '../../src/index.ts';
 import { backup } from '../../src/operations/backup/run.ts';
 import {
   type ClusterOptions,
@@ -18,6 +10,7 @@ import {
   type TestNode,
 } from '../../src/testing/index.ts';
 import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { eventsOf } from '../helpers/programs/events-of.ts';
 import { expectDone, trib } from '../helpers/programs/run.ts';
 import { byDefault, describeOn, on } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
@@ -35,12 +28,6 @@ async function filled(
   await cluster.ready();
   const [master, other] = cluster.masters as [TestNode, TestNode];
   return { cluster, master, other, replica: cluster.replicasOf(master)[0] as TestNode };
-}
-
-async function run(operation: AsyncGenerator<TribEvent>): Promise<TribEvent[]> {
-  const events: TribEvent[] = [];
-  for await (const event of operation) events.push(event);
-  return events;
 }
 
 /** Without waiting: exit code 0 of a repair means that the keys are served. */
@@ -63,7 +50,7 @@ async function killAll({ nodes }: TestCluster, victims: readonly TestNode[]): Pr
 async function untilFound(seeds: readonly TestNode[], text: string): Promise<Finding> {
   let found: Finding | undefined;
   await until(async () => {
-    const findings = (await run(check({ seeds }))).flatMap((event) =>
+    const findings = (await eventsOf(check({ seeds }))).flatMap((event) =>
       event.type === 'checked' ? event.findings : [],
     );
     found = findings.find(({ message }) => message.includes(text));
@@ -97,7 +84,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     const { cluster, master, other } = await filled(on(engine));
     await master.restart({ nodesConf: false });
     await untilFound([other, master], 'another ID');
-    expect((await run(fix({ seeds: [other, master] }))).at(-1)).toMatchObject({ ok: true });
+    expect((await eventsOf(fix({ seeds: [other, master] }))).at(-1)).toMatchObject({ ok: true });
     expect(await served(cluster)).toEqual(keys);
   });
 
@@ -109,10 +96,10 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
       `trib fix ${other.address}`,
     );
     const request = () => ({ nodeId: replica.id, drain: false, options: defaultMoveOptions });
-    await expect(run(delNode({ seeds: [other], request }))).rejects.toThrow(
+    await expect(eventsOf(delNode({ seeds: [other], request }))).rejects.toThrow(
       `discards ${await replica.call('DBSIZE')} keys`,
     );
-    await run(fix({ seeds: [other] }));
+    await eventsOf(fix({ seeds: [other] }));
     expect(await served(cluster)).toEqual(keys);
   });
 
@@ -125,7 +112,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     expect([denied.code, denied.stdout]).toEqual([4, expect.stringContaining('refuses the login')]);
     await master.call('CONFIG', 'SET', 'requirepass', '');
     await master.call('CONFIG', 'SET', 'maxclients', 1);
-    await expect(run(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
+    await expect(eventsOf(fix({ seeds: [other], withUnreachable: true }))).rejects.toThrow(
       'has reached maxclients',
     );
   });
@@ -141,13 +128,13 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     await untilFound([other], 'has lost data');
     const options = { seeds: [other], dir: join(work, 'backup') };
     const message = expect.stringContaining('has lost data');
-    await expect(run(backup(options))).rejects.toMatchObject({
+    await expect(eventsOf(backup(options))).rejects.toMatchObject({
       code: 'unsafe',
       message,
       hint: expect.stringContaining(`trib fix ${other.address}`),
     });
     expect(existsSync(options.dir)).toBe(false);
-    const events = await run(backup({ ...options, partial: true }));
+    const events = await eventsOf(backup({ ...options, partial: true }));
     expect(events).toContainEqual({ type: 'note', severity: 'warning', message });
     expect(events.at(-1)).toMatchObject({ ok: true });
   });
@@ -158,7 +145,7 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
     const tag = keys.find((key) => cluster.masterOf(key) === master);
     for (const key of keys) await master.call('SET', `{${tag}}${key}`, 1);
     const request = () => ({ replicaId: replica.id, way: 'force' }) as const;
-    await expect(run(failover({ seeds: [master], request }))).rejects.toMatchObject({ code: 'unsafe' });
+    await expect(eventsOf(failover({ seeds: [master], request }))).rejects.toMatchObject({ code: 'unsafe' });
     const allowed = await trib([
       'failover',
       master.address,
@@ -178,8 +165,8 @@ describeOn(byDefault('bundled', 'redis-server', 'valkey-9'), (engine) => {
       await killAll(cluster, [master]);
       const options = { seeds: [other], withUnreachable: true };
       const savePlan = async () => void replica.failNext('CLUSTER FAILOVER', 'ERR not now');
-      await expect(run(fix({ ...options, savePlan }))).rejects.toThrow('not now');
-      await run(fix(options));
+      await expect(eventsOf(fix({ ...options, savePlan }))).rejects.toThrow('not now');
+      await eventsOf(fix(options));
       expect(await served(cluster)).toEqual(keys);
     });
 });

@@ -1,26 +1,19 @@
-import { bulk } from '../../src/protocol/resp/encode.ts';
-import { afterEach, describe, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ClientPool } from '../../src/client/pool.ts';
 import type { StepContext } from '../../src/context/context.ts';
 import type { TribEvent } from '../../src/context/events.ts';
-import { systemClock } from '../../src/core/clock.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { copyFunctions } from '../../src/steps/copy-functions.ts';
 import { failover } from '../../src/steps/failover/run.ts';
 import { forget } from '../../src/steps/forget.ts';
 import { reset } from '../../src/steps/reset.ts';
 import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { idOf } from '../helpers/fakes/views.ts';
 
-const servers: ScriptedServer[] = [];
 let pool: ClientPool;
 let events: TribEvent[] = [];
-afterEach(async () => {
-  pool.close();
-  await Promise.all(servers.splice(0).map((server) => server.stop()));
-});
 
 const line = (number: number, flags: string, rest = '- 0 0 1 connected'): string =>
   `${idOf(number)} 127.0.0.1:${7000 + number}@${17_000 + number} ${flags} ${rest}`;
@@ -39,12 +32,12 @@ async function node(
       return bulk('redis_version:7.0.15\r\ncluster_state:ok\r\n');
     return others(words);
   }, idOf(number));
-  servers.push(server);
+  onTestFinished(server.stop);
   return { ref: { id: idOf(number), address: server.address, busPort: 0 }, server };
 }
 
 function context(joinTimeoutMs = 2000): StepContext {
-  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 0 }, systemClock);
+  pool = testPool({ retryTimeoutMs: 0 });
   events = [];
   return stepContext(pool, {
     emit: (event) => events.push(event),

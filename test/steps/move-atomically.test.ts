@@ -1,15 +1,13 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ClientPool } from '../../src/client/pool.ts';
 import type { StepContext } from '../../src/context/context.ts';
 import type { TribEvent } from '../../src/context/events.ts';
-import { systemClock } from '../../src/core/clock.ts';
 import { chooseDialect } from '../../src/engine/preflight/choose-engine.ts';
 import { defaultMoveOptions, type MoveOptions, type MoveSlots, PLAN_VERSION } from '../../src/plan/plan.ts';
 import { SlotSet } from '../../src/protocol/slots/slot-set.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { AtomicPeers } from '../helpers/fakes/atomic-peers.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { clusterOf } from '../helpers/fakes/views.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
@@ -19,15 +17,12 @@ simulated();
 describe('Atomic slot migration of Valkey (scripted peers)', () => {
   let peers: AtomicPeers;
   let pool: ClientPool;
-  afterEach(async () => {
-    pool?.close();
-    await peers?.stop();
-  });
 
   const atomic = { engine: 'atomic' } as const;
 
   const start = async (): Promise<AtomicPeers> => {
     peers = await AtomicPeers.start();
+    onTestFinished(() => peers.stop());
     return peers;
   };
 
@@ -41,7 +36,7 @@ describe('Atomic slot migration of Valkey (scripted peers)', () => {
   function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal) {
     const events: TribEvent[] = [];
     pool?.close();
-    pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 1000 }, systemClock);
+    pool = testPool({ retryTimeoutMs: 1000 });
     const context: StepContext = stepContext(pool, {
       emit: (event) => events.push(event),
       signal,

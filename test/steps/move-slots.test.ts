@@ -1,6 +1,5 @@
-import { afterEach, describe, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ClientPool } from '../../src/client/pool.ts';
 import type { StepContext } from '../../src/context/context.ts';
 import type { TribEvent } from '../../src/context/events.ts';
 import { Pace } from '../../src/context/throttle/pace.ts';
@@ -11,25 +10,19 @@ import { defaultMoveOptions, type MoveOptions, type MoveSlots } from '../../src/
 import { rangesOf } from '../../src/protocol/slots/slot-set.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { FakeCluster, type FakeNode, noFaults } from '../helpers/fakes/fake-cluster.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
 
-let cluster: FakeCluster | undefined;
 let pool: ClientPool | undefined;
-
-afterEach(async () => {
-  pool?.close();
-  await cluster?.stop();
-});
 
 async function startFake(
   seed = 1,
 ): Promise<{ fake: FakeCluster; source: FakeNode; target: FakeNode; other: FakeNode }> {
   const fake = new FakeCluster(3, seededRandom(seed));
   await fake.start();
-  cluster = fake;
+  onTestFinished(() => fake.stop());
   const [source, target, other] = fake.nodes as [FakeNode, FakeNode, FakeNode];
   return { fake, source, target, other };
 }
@@ -51,7 +44,7 @@ interface Running {
 function running(options: Partial<MoveOptions> = {}, signal = new AbortController().signal): Running {
   const events: TribEvent[] = [];
   pool?.close();
-  pool = new ClientPool({ ...defaultClientOptions, retryTimeoutMs: 3000 }, systemClock);
+  pool = testPool({ retryTimeoutMs: 3000 });
   const context: StepContext = stepContext(pool, {
     emit: (event) => events.push(event),
     signal,

@@ -1,11 +1,8 @@
-import { afterEach, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
-import { systemClock } from '../../src/core/clock.ts';
+import { expect, it, onTestFinished } from 'vitest';
 import { bulk } from '../../src/protocol/resp/encode.ts';
 import { untilReplicasKnow } from '../../src/steps/move-slots/set-slot.ts';
-import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
@@ -15,13 +12,6 @@ const [sourceId, targetId, replicaId] = ['a', 'b', 'c'].map((letter) => letter.r
   string,
   string,
 ];
-const servers: ScriptedServer[] = [];
-let pool = new ClientPool(defaultClientOptions, systemClock);
-afterEach(async () => {
-  pool.close();
-  pool = new ClientPool(defaultClientOptions, systemClock);
-  for (const server of servers.splice(0)) await server.stop();
-});
 
 /** The line of the target in CLUSTER NODES. */
 const targetLine = (flags: string, epoch: number, slots: string): string =>
@@ -46,7 +36,8 @@ async function take(
     const ofReplica = `${replicaId} 127.0.0.1:${replica.address.port}@2 slave ${targetId} 0 0 9 connected\n`;
     return bulk(targetLine('myself,master', 9, '5 10-20') + ofReplica);
   }, targetId);
-  servers.push(replica, target);
+  for (const server of [replica, target]) onTestFinished(server.stop);
+  const pool = testPool();
   const step = {
     kind: 'move-slots' as const,
     source: { id: sourceId, address: { host: '127.0.0.1', port: 1 }, busPort: 2 },

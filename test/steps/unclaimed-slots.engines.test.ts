@@ -1,29 +1,17 @@
-import { afterEach, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
+import { expect, it } from 'vitest';
 import { countSlots } from '../../src/cluster/topology.ts';
-import { systemClock } from '../../src/core/clock.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
 import type { NodeLine } from '../../src/protocol/text/nodes.ts';
 import { moveSlots } from '../../src/steps/move-slots/run.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 import { linesAt } from '../helpers/faults/plans-under-failover.ts';
-import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
+import { startCluster } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 
 simulated();
-
-let live: LiveCluster | undefined;
-let pool = new ClientPool(defaultClientOptions, systemClock);
-afterEach(async () => {
-  pool.close();
-  pool = new ClientPool(defaultClientOptions, systemClock);
-  await live?.stop();
-  live = undefined;
-});
 
 const refOf = ({ id, port, busPort }: NodeLine): NodeRef => ({
   id,
@@ -33,7 +21,8 @@ const refOf = ({ id, port, busPort }: NodeLine): NodeRef => ({
 
 describeOn(['redis-server', 'valkey-8', 'bundled'], (engine) => {
   it('A move continues with slots that the target took before it failed and its replica does not claim', async () => {
-    live = await startCluster(6, { replicas: 1, engine, nodeTimeoutMs: 1000 });
+    await using live = await startCluster(6, { replicas: 1, engine, nodeTimeoutMs: 1000 });
+    const pool = testPool();
     const lines = await linesAt(live.ports[0] ?? 0);
     const ownerOf = (slot: number, among: readonly NodeLine[]): NodeLine => {
       const owner = among.find(({ slots }) => slots.some(({ first, last }) => first <= slot && slot <= last));

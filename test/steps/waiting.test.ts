@@ -1,35 +1,26 @@
-import { bulk } from '../../src/protocol/resp/encode.ts';
-import { afterEach, describe, expect, it } from 'vitest';
-import { defaultClientOptions } from '../../src/client/node-client.ts';
-import { ClientPool } from '../../src/client/pool.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StepContext } from '../../src/context/context.ts';
-import { systemClock } from '../../src/core/clock.ts';
 import { Interrupted } from '../../src/core/errors.ts';
 import type { NodeRef } from '../../src/plan/plan.ts';
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { waitAgreement } from '../../src/steps/waits/wait-agreement.ts';
 import { waitServing } from '../../src/steps/waits/wait-serving.ts';
-import { type ScriptedServer, scriptedServer } from '../helpers/fakes/scripted-server.ts';
-import { stepContext } from '../helpers/fakes/step-context.ts';
+import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
+import { stepContext, testPool } from '../helpers/fakes/step-context.ts';
 
 const id = 'a'.repeat(40);
-let server: ScriptedServer | undefined;
-let pool: ClientPool | undefined;
-afterEach(async () => {
-  pool?.close();
-  await server?.stop();
-});
-
 
 /** One node that replies to CLUSTER INFO with the next value of `state`. */
 async function nodeThat(state: (asked: number) => string): Promise<{ ref: NodeRef; context: StepContext }> {
   let asked = 0;
-  server = await scriptedServer(([command, sub]) => {
+  const server = await scriptedServer(([command, sub]) => {
     if (command === 'CLUSTER' && sub === 'NODES') asked++;
     const answer = state(asked);
     if (answer.startsWith('-')) return `${answer}\r\n`;
     return bulk(sub === 'NODES' ? `${id} 127.0.0.1:1@2 myself,master - 0 0 1 connected` : answer);
   }, id);
-  pool = new ClientPool(defaultClientOptions, systemClock);
+  onTestFinished(server.stop);
+  const pool = testPool();
   return {
     ref: { id, address: server.address, busPort: 0 },
     context: stepContext(pool, { joinTimeoutMs: 5000 }),

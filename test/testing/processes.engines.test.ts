@@ -6,9 +6,7 @@ import { expect, it } from 'vitest';
 import { stillRuns } from '../../src/core/platform.ts';
 import { describeOn, programOf } from '../helpers/servers/engines.ts';
 import { until } from '../helpers/servers/servers.ts';
-import { start, useSetUp } from './processes.shared.ts';
-
-useSetUp();
+import { start } from './processes.shared.ts';
 
 describeOn(['bundled', 'redis-6', 'redis-server', 'valkey-9'], (engine) => {
   const options = engine === 'bundled' ? { processes: true } : { engine: programOf(engine) };

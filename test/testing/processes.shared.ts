@@ -1,23 +1,14 @@
 /** What the tests of processes.*test.ts share. */
 import { Cluster } from 'ioredis';
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { type ClusterOptions, startCluster, type TestCluster } from '../../src/testing/index.ts';
 
-let cluster: TestCluster | undefined;
-let redis: Cluster | undefined;
-
 export async function start(options: ClusterOptions): Promise<{ cluster: TestCluster; redis: Cluster }> {
-  const started = await startCluster(options);
-  cluster = started;
-  redis = new Cluster(started.addresses, {
+  const cluster = await startCluster(options);
+  onTestFinished(() => cluster.stop());
+  const redis = new Cluster(cluster.addresses, {
     redisOptions: { password: options.config?.['requirepass'] ?? '' },
   });
-  return { cluster: started, redis };
-}
-
-export function useSetUp(): void {
-  afterEach(async () => {
-    redis?.disconnect();
-    await cluster?.stop();
-  });
+  onTestFinished(() => redis.disconnect());
+  return { cluster, redis };
 }

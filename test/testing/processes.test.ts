@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { startCluster, type TestNode } from '../../src/testing/index.ts';
-import { start, useSetUp } from './processes.shared.ts';
-
-useSetUp();
+import { start } from './processes.shared.ts';
 
 describe('a cluster of processes', () => {
   it('restarts nodes with and without their keys, and pauses them', async () => {

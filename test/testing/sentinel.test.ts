@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { SentinelOptions } from '../../src/testing/index.ts';
-import { startSentinel } from '../../src/testing/index.ts';
+import { type SentinelOptions, startSentinel } from '../../src/testing/index.ts';
 import { until } from '../helpers/servers/servers.ts';
 import { simulated } from '../sim/world/vitest.ts';
 

@@ -109,11 +109,10 @@ it('names an unreachable node on standard output only if it is the one to add', 
 
 it('prints the refusal of a login in the words of redis-cli', async () => {
   const live = await startAlone(1, { engine: 'bundled', password: 'hunter2' });
-  const [address = ''] = live.addresses;
-  const ran = await Promise.all([cluster('check', address), cluster('check', address, '-a', 'hunter3')]);
+  const ran = await Promise.all([cluster('check', live.seed), cluster('check', live.seed, '-a', 'hunter3')]);
   await live.stop();
   expect(ran.map((each) => [each.code, lastLine(each)])).toEqual([
-    [4, `[ERR] Node ${address} NOAUTH Authentication required.`],
+    [4, `[ERR] Node ${live.seed} NOAUTH Authentication required.`],
     [4, 'WRONGPASS invalid username-password pair or user is disabled.'],
   ]);
 });

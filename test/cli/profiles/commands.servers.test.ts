@@ -3,14 +3,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { quoted, shellLine } from '../../../src/core/shell-words.ts';
 import { commands } from '../../../src/operations/index.ts';
 import { type Ran, redisCli, run, signalled, trib, tribScript } from '../../helpers/programs/run.ts';
 import { Authority } from '../../helpers/servers/certificates.ts';
 import { needs } from '../../helpers/servers/engines.ts';
-import { type Servers, startServers, until } from '../../helpers/servers/servers.ts';
+import { freePort, type Servers, startServers, until } from '../../helpers/servers/servers.ts';
 
 describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-server'), () => {
   const dir = mkdtempSync(join(tmpdir(), "trib o'profile $(x) "));
@@ -24,7 +22,7 @@ describe('a profile of a cluster with mutual TLS and an ACL user', needs('redis-
   const at = (index: number): string => `127.0.0.1:${ports[index]}`;
 
   async function start(password: string, isClustered = true): Promise<void> {
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const { cert, key } = authority.sign(`node${ports.push(port)}`);
     const directives = Object.entries({
       'tls-port': String(port),

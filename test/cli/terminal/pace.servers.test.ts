@@ -14,11 +14,9 @@ const keysEach = 20;
 
 describe('a reshard on a terminal', needs('redis-server'), () => {
   let live: LiveCluster;
-  let seed: string;
   let terminal: Terminal;
   beforeAll(async () => {
     live = await startCluster(3, { engine: 'redis-server' });
-    seed = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());
   beforeEach(async () => {
@@ -32,20 +30,20 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
     // Move the slots back.
     const moved = (await slotCountsOf(live))[1] ?? 0;
     const back = ['--from', live.idOf(1), '--to', live.idOf(0), '--slots', String(moved - 5462)];
-    if (moved > 5462) await trib(['reshard', seed, ...back, '--yes']);
+    if (moved > 5462) await trib(['reshard', live.seed, ...back, '--yes']);
   });
 
   /** Lifts the limit that the plan has kept. */
   const resume = async (): Promise<void> => {
-    const resuming = startTrib(['resume', seed, '--yes']);
+    const resuming = startTrib(['resume', live.seed, '--yes']);
     await until(async () => resuming.hasEnded || (await job()) !== undefined, 'the move to continue');
-    await trib(['pace', seed, '--rate', '0']);
+    await trib(['pace', live.seed, '--rate', '0']);
     expect(await resuming.ended).toMatchObject({ code: 0, stderr: '' });
   };
   const job = async (): Promise<RunningJob | undefined> =>
-    JSON.parse((await trib(['pace', seed, '--json'])).stdout).jobs[0];
+    JSON.parse((await trib(['pace', live.seed, '--json'])).stdout).jobs[0];
   const words = (rate: number): string[] => [
-    ...['reshard', seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)],
+    ...['reshard', live.seed, '--from', live.idOf(0), '--to', live.idOf(1), '--slots', String(slots)],
     ...['--engine', 'migrate', '--yes', '--rate', String(rate)],
   ];
   const untilMoving = async (): Promise<RunningJob> => {
@@ -82,7 +80,7 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
       maxLoadPercent: 15,
     });
     await terminal.press('C-c');
-    expect(await terminal.ended()).toContain(`trib resume ${seed} --yes`);
+    expect(await terminal.ended()).toContain(`trib resume ${live.seed} --yes`);
     expect(terminal.exitCode()).toBe(130);
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);
   });
@@ -96,7 +94,7 @@ describe('a reshard on a terminal', needs('redis-server'), () => {
     const { code, stderr } = await program.ended;
     expect([code, stderr]).toEqual([
       130,
-      expect.stringContaining(`To continue:\n  trib resume ${seed} --yes`),
+      expect.stringContaining(`To continue:\n  trib resume ${live.seed} --yes`),
     ]);
     await resume();
     expect([await countOpenSlots(live), await countKeys(live)]).toEqual([0, slots * keysEach]);

@@ -45,10 +45,8 @@ function withoutOutage(screen: string): string {
 describe.each([80, 120])('a session of %i columns', needs('redis-server'), (columns) => {
   let live: LiveCluster;
   let terminal: Terminal;
-  let seed = '';
   beforeAll(async () => {
     live = await startAlone(7, { engine: 'redis-server', nodeTimeoutMs: 1000 });
-    seed = live.addresses[0] ?? '';
     terminal = await openTerminal({ columns });
   });
   afterAll(async () => {
@@ -65,21 +63,21 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
   };
 
   it('checks a lone node and creates a cluster', async () => {
-    await keeps(await terminal.run(`trib check ${seed}`), '01-check-lone-node');
+    await keeps(await terminal.run(`trib check ${live.seed}`), '01-check-lone-node');
     await terminal.start(`trib create ${live.addresses.slice(0, 6).join(' ')} --replicas 1 --wait`);
     await terminal.see('Can I set the above configuration?');
     await terminal.press('y', 'Enter');
     await keeps(await terminal.ended(), '02-create');
-    await terminal.run(`trib wait ${seed} --for ok,converged,replicas`);
-    await keeps(await terminal.run(`trib check ${seed}`), '03-check');
-    await keeps(await terminal.run(`trib nodes ${seed}`), '04-nodes');
-    await keeps(await terminal.run(`trib info ${seed}`), '05-info');
+    await terminal.run(`trib wait ${live.seed} --for ok,converged,replicas`);
+    await keeps(await terminal.run(`trib check ${live.seed}`), '03-check');
+    await keeps(await terminal.run(`trib nodes ${live.seed}`), '04-nodes');
+    await keeps(await terminal.run(`trib info ${live.seed}`), '05-info');
   });
 
   it('moves slots, stops after Ctrl-C and resumes', async () => {
     await loadDataset(live.ports[0] ?? 0, makeDataset(5000, 1, Date.now()));
     const [from = '', to = ''] = live.addresses;
-    const reshard = `trib reshard ${seed} --from ${from} --to ${to} --slots 1000`;
+    const reshard = `trib reshard ${live.seed} --from ${from} --to ${to} --slots 1000`;
     await terminal.start(`${reshard} --rate 100`);
     await terminal.see('Do you want to proceed with the proposed reshard plan?');
     await terminal.press('y', 'Enter');
@@ -87,13 +85,13 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
     await terminal.press('C-c');
     await keeps(withoutCounts(await terminal.ended()), '07-reshard-stopped');
     expect(terminal.exitCode()).toBe(130);
-    const resumed = await terminal.run(`trib resume ${seed} --yes`);
+    const resumed = await terminal.run(`trib resume ${live.seed} --yes`);
     await keeps(withoutCounts(resumed), '08-resume');
   });
 
   it('pauses a move and changes its rate', async () => {
     const [from = '', to = ''] = live.addresses;
-    await terminal.start(`trib reshard ${seed} --from ${to} --to ${from} --slots 1000 --rate 50 --yes`);
+    await terminal.start(`trib reshard ${live.seed} --from ${to} --to ${from} --slots 1000 --rate 50 --yes`);
     await terminal.see(/^. Keys: .* the maximum pause\.$/m);
     await terminal.press('p');
     await keeps(await terminal.see(/%.* paused/), '09-paused');
@@ -105,12 +103,12 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
 
   it('adds a node, rebalances and removes the node', async () => {
     const added = live.addresses[6] ?? '';
-    const swapped = await terminal.run(`trib add-node ${seed} ${added}`);
+    const swapped = await terminal.run(`trib add-node ${live.seed} ${added}`);
     expect(swapped).toContain('is not part of a cluster.');
     expect(swapped).toContain('Usage: trib add-node NEW_HOST:PORT EXISTING_HOST:PORT');
-    await keeps(await terminal.run(`trib add-node ${added} ${seed}`), '12-add-node');
-    await keeps(await terminal.run(`trib rebalance ${seed} --use-empty-masters --yes`), '13-rebalance');
-    await keeps(await terminal.run(`trib del-node ${seed} ${added} --drain --yes`), '14-del-node');
+    await keeps(await terminal.run(`trib add-node ${added} ${live.seed}`), '12-add-node');
+    await keeps(await terminal.run(`trib rebalance ${live.seed} --use-empty-masters --yes`), '13-rebalance');
+    await keeps(await terminal.run(`trib del-node ${live.seed} ${added} --drain --yes`), '14-del-node');
   });
 
   it('checks and repairs a broken cluster', async () => {
@@ -120,15 +118,15 @@ describe.each([80, 120])('a session of %i columns', needs('redis-server'), (colu
     }
     // The owner first: the others would learn from it that it still has the slot.
     for (const index of [2, 0, 1]) await call(index, 'CLUSTER', 'DELSLOTS', 16_383);
-    await keeps(await terminal.run(`trib check ${seed}`), '15-check-broken');
-    await keeps(await terminal.run(`trib fix ${seed} --yes`), '16-fix');
+    await keeps(await terminal.run(`trib check ${live.seed}`), '15-check-broken');
+    await keeps(await terminal.run(`trib fix ${live.seed} --yes`), '16-fix');
     await live.kill(2);
-    await keeps(await terminal.run(`trib check ${seed}`), '17-check-master-away');
+    await keeps(await terminal.run(`trib check ${live.seed}`), '17-check-master-away');
   });
 
   it('watches a failover', async () => {
-    await terminal.run(`trib wait ${seed} --for ok`);
-    await terminal.start(`trib watch ${seed}`);
+    await terminal.run(`trib wait ${live.seed} --for ok`);
+    await terminal.start(`trib watch ${live.seed}`);
     await terminal.see('q: quit');
     await live.kill(1);
     await terminal.see('took over from');

@@ -1,12 +1,12 @@
 import { hostname } from 'node:os';
-import { expect, it, onTestFinished } from 'vitest';
-import { defaultClientOptions } from '../../../src/client/node-client.ts';
-import { ClientPool } from '../../../src/client/pool.ts';
+import { expect, it } from 'vitest';
+import type { ClientPool } from '../../../src/client/pool.ts';
 import type { RunningJob } from '../../../src/context/jobs/messages.ts';
 import { runningJobs } from '../../../src/context/jobs/running-jobs.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { defaultMoveOptions } from '../../../src/index.ts';
+import { testPool } from '../../helpers/fakes/step-context.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { allEngines, describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -19,8 +19,7 @@ describeOn(allEngines, (engine) => {
   it('A job is found with its progress and limits while it runs, but not before or after', async () => {
     await using live = await startCluster(3, { engine });
     await fill(live);
-    const pool = new ClientPool(defaultClientOptions, systemClock);
-    onTestFinished(() => pool.close());
+    const pool = testPool();
     const nodes = (await live.topology()).nodes;
     const ask = (): Promise<readonly RunningJob[]> => runningJobs(pool as ClientPool, nodes, systemClock);
     expect(await ask()).toEqual([]);

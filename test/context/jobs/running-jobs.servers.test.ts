@@ -1,9 +1,8 @@
-import { expect, it, onTestFinished } from 'vitest';
-import { defaultClientOptions } from '../../../src/client/node-client.ts';
-import { ClientPool } from '../../../src/client/pool.ts';
+import { expect, it } from 'vitest';
 import { runningJobs } from '../../../src/context/jobs/running-jobs.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { testPool } from '../../helpers/fakes/step-context.ts';
 import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -31,8 +30,7 @@ describeOn(['redis-server', 'valkey-9'], (engine) => {
     const { events, ended } = startReshard(live, pace, credentials);
     await until(() => events.some(({ type }) => type === 'slots-counted'), 'the move to begin');
     for (const asking of [undefined, credentials]) {
-      const pool = new ClientPool({ ...defaultClientOptions, credentials: asking }, systemClock);
-      onTestFinished(() => pool.close());
+      const pool = testPool({ credentials: asking });
       expect(await runningJobs(pool, nodes, systemClock)).toEqual([]);
       pool.close();
     }

@@ -1,6 +1,6 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { expectDone, trib } from '../../helpers/programs/run.ts';
@@ -12,25 +12,16 @@ import { writes } from './created-clusters.shared.ts';
 const killer = join(import.meta.dirname, '../../helpers/faults/crash-after.mjs');
 const samples = 5;
 
-let live: LiveCluster | undefined;
-let dir: string | undefined;
-afterEach(async () => {
-  await live?.stop();
-  if (dir !== undefined) rmSync(dir, { recursive: true, force: true });
-  [live, dir] = [undefined, undefined];
-});
-
 describeOn(['redis-server'], (engine) => {
   it('A cluster without replicas accepts writes when trib create returns', async () => {
-    live = await startAlone(3, { engine, nodeTimeoutMs: 3000 });
+    await using live = await startAlone(3, { engine, nodeTimeoutMs: 3000 });
     await expectDone('create', ...live.addresses, '--yes');
     expect(await writes(live)).toEqual(['OK', 'OK', 'OK']);
   });
 
   it('trib resume completes a trib create that was killed after any command', async () => {
-    const cluster = await startAlone(6, { engine, nodeTimeoutMs: 15_000 });
-    live = cluster;
-    dir = tempDir();
+    await using cluster = await startAlone(6, { engine, nodeTimeoutMs: 15_000 });
+    const dir = tempDir();
     const state = { XDG_STATE_HOME: join(dir, 'state') };
     const countFile = join(dir, 'count');
     const words = ['create', ...cluster.addresses, '--replicas', '1', '--yes'];

@@ -2,11 +2,9 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { trib } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 import { dir, parent, useSetUp } from '../../operations/up/folder.shared.ts';
 import { expectServing, interrupt, isGone, type UpData, upDetached } from './local-cluster.shared.ts';
 
@@ -80,7 +78,7 @@ describe('trib up in the foreground', () => {
 
 describe('Invalid input', () => {
   it('An occupied port is reported, and nothing is left behind', async () => {
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const server = createServer().listen(port + 1, '127.0.0.1');
     onTestFinished(() => void server.close());
     const ran = await trib(['up', '--port', String(port), '--dir', dir, '--detach']);

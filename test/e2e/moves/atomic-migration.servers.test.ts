@@ -9,7 +9,7 @@ import { loadAllTypesIntoCluster } from '../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../helpers/data/copies.ts';
 import { expectNoErrors, expectUndisturbed } from '../../helpers/data/intact.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { expectDone, signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, signalled, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster, textAt } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -65,9 +65,8 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     return SlotSet.fromRanges(own?.slots ?? []).size;
   };
   const reshard = (from: string, to: string, slots: number, by = 'atomic'): string[] => {
-    const address = live.addresses[0] ?? '';
     const ends = ['--from', from, '--to', to, '--slots', String(slots)];
-    return ['reshard', address, ...ends, '--engine', by, '--yes', '--events'];
+    return ['reshard', live.seed, ...ends, '--engine', by, '--yes', '--events'];
   };
   /** While the migration is held, the source sends everything but keeps the slots. */
   const hold = (port: number, held: boolean): Promise<string> =>
@@ -118,8 +117,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     expect(before[1].length).toBe(100);
     const traffic = startTraffic(source.port);
     await until(() => traffic.writes > 200, 'traffic');
-    const ran = await trib(reshard(source.id, target.id, 3000));
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    await cleanly(trib(reshard(source.id, target.id, 3000)));
     await expectUndisturbed(traffic);
 
     expect((await ownerOf(5)).port).toBe(target.port);
@@ -144,8 +142,7 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     const before = withoutTraffic(await copiesOn(await mastersNow(), databases));
     const traffic = startTraffic(source.port);
     await until(() => traffic.writes > 200, 'traffic');
-    const ran = await trib(reshard(source.id, target.id, 300, 'auto'));
-    expect([ran.code, ran.stderr]).toEqual([0, '']);
+    await cleanly(trib(reshard(source.id, target.id, 300, 'auto')));
     await expectUndisturbed(traffic);
     const after = withoutTraffic(await copiesOn(await mastersNow(), databases));
     expect(compareCopies(before, after, 5000)).toEqual([]);
@@ -170,7 +167,6 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
 
   it('Slots continue to move after kill -9 of trib, and trib resume waits for them', async () => {
     const [source, target] = [await ownerOf(6500), await ownerOf(16_383)];
-    const address = live.addresses[0] ?? '';
     const migrations = async (): Promise<number> => {
       const connection = await RawConnection.open(source.port);
       const list = (await connection.call('CLUSTER', 'GETSLOTMIGRATIONS')) as unknown[];
@@ -181,17 +177,17 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
     await hold(source.port, true);
     await signalled(reshard(source.id, target.id, 100), 'SIGKILL', isHeld);
     for (const command of ['check', 'nodes', 'slots']) {
-      const { stdout } = await trib([command, address]);
+      const { stdout } = await trib([command, live.seed]);
       expect(stdout).toMatch(
         /Slots \d+-\d+ \(100\) are migrating from .* to .*: waiting-to-pause, \d+ of \d+ keys/,
       );
-      const { migrations: shown } = JSON.parse((await trib([command, address, '--json'])).stdout);
+      const { migrations: shown } = JSON.parse((await trib([command, live.seed, '--json'])).stdout);
       expect(shown).toMatchObject([
         { slotCount: 100, from: source.id, to: target.id, state: 'waiting-to-pause' },
       ]);
     }
     // SIGCONT itself changes nothing; the migration is released when trib waits for it.
-    const resumed = await signalled(['resume', address, '--yes', '--events'], 'SIGCONT', async (stdout) => {
+    const resumed = await signalled(['resume', live.seed, '--yes', '--events'], 'SIGCONT', async (stdout) => {
       if (isHeld(stdout)) await hold(source.port, false);
       return isHeld(stdout);
     });

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { slotTags } from '../../helpers/data/slot-tags.ts';
-import { type Ran, trib } from '../../helpers/programs/run.ts';
+import { cleanly, type Ran, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 
@@ -67,8 +67,7 @@ describeOn(['valkey-9'], (engine) => {
     expect(refused.stderr).toContain('NOAUTH Authentication required');
     expect(refused.stderr).toContain('primaryauth');
     expect(await slotsOfTarget()).toBe(before);
-    const moved = await reshard(10, 'auto');
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    const moved = await cleanly(reshard(10, 'auto'));
     expect(moved.stdout).toMatch(/\[NOTE\] .*NOAUTH.* Using MIGRATE instead\./);
     expect(`${refused.stdout}${refused.stderr}${moved.stdout}`).not.toContain(password);
     expect(await slotsOfTarget()).toBe(before + 10);
@@ -91,8 +90,7 @@ describeOn(['valkey-9'], (engine) => {
       );
     const before = await slotsOfTarget();
     expect((await reshard(5, 'atomic', ['--user', 'mover'])).code).toBe(4);
-    const moved = await reshard(5, 'auto', ['--user', 'mover']);
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    await cleanly(reshard(5, 'auto', ['--user', 'mover']));
     expect(await slotsOfTarget()).toBe(before + 5);
   });
 

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
-import { signalled, trib } from '../../helpers/programs/run.ts';
+import { cleanly, signalled, trib } from '../../helpers/programs/run.ts';
 import { countKeys, type LiveCluster, slotCountsOf, startCluster } from '../../helpers/servers/clusters.ts';
 import { byDefault, describeOn, type Redis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -168,8 +168,7 @@ describeOn(redis7ByDefault('redis-server'), (engine) => {
     network.close();
     network = new Network();
     network.hide(live.ports);
-    const resumed = await network.trib(['resume', await forwarded(), '--yes']);
-    expect([resumed.code, resumed.stderr]).toEqual([0, '']);
+    await cleanly(network.trib(['resume', await forwarded(), '--yes']));
     expect(await slotCountsOf(live)).toEqual([7461, 3462, 5461]);
     await expectNothingLost(live.ports[0] ?? 0, dataset);
   });

@@ -3,6 +3,7 @@
  * (WAIT 1). These must survive any failover.
  */
 
+import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../../src/core/errors.ts';
 import { keySlot } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from './raw-connection.ts';
@@ -39,12 +40,12 @@ class Client {
         const to = Number(address.slice(address.lastIndexOf(':') + 1));
         if (word === 'ASK') asking = to;
         else if (word === 'MOVED') this.#owners.set(slot, to);
-        else await pause();
+        else await pause(5);
       } catch {
         asking = undefined;
         this.#connections.delete(port);
         this.#owners.delete(slot);
-        await pause();
+        await pause(5);
       }
     }
     throw new Error(`no node replied for ${key}`);
@@ -88,10 +89,6 @@ function withTimeout<T>(answer: Promise<T>): Promise<T> {
     const timer = setTimeout(() => reject(new Error('no reply')), 2000);
     answer.then(resolve, reject).finally(() => clearTimeout(timer));
   });
-}
-
-function pause(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 export interface Writers {

@@ -3,13 +3,12 @@
  * same bytes in the replies and the same keyspace notifications.
  */
 
-import { TextReader } from '../clients/text-reader.ts';
-import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { ReleaseName } from '../../../src/node/config/releases.ts';
 import { request } from '../../../src/protocol/resp/encode.ts';
 import { EventListener } from '../clients/events.ts';
 import { replyEnd } from '../clients/raw-reply.ts';
+import { TextReader } from '../clients/text-reader.ts';
 import { wordsOf } from '../clients/words.ts';
 import type { RealServer, TestEngine } from '../servers/engines.ts';
 import { type Standalone, startStandalone } from '../servers/standalone.ts';

@@ -1,8 +1,7 @@
 /** Keys in the first slots of a cluster's first master: something to move that takes its time. */
 
 import { RawConnection } from '../clients/raw-connection.ts';
-import type { LiveCluster } from '../servers/clusters.ts';
-import { textsOf } from '../servers/clusters.ts';
+import { type LiveCluster, textsOf } from '../servers/clusters.ts';
 import { slotTags } from './slot-tags.ts';
 
 const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, i) end";

@@ -4,10 +4,10 @@
  * (SETSLOT, getNodeByQuery, clusterUpdateSlotsConfigWith).
  */
 
-import { bulk } from '../../../src/protocol/resp/encode.ts';
 import type { Socket } from 'node:net';
 import RedisParser from 'redis-parser';
 import type { Random } from '../../../src/core/random.ts';
+import { bulk, bulkArray } from '../../../src/protocol/resp/encode.ts';
 import { rangesOf } from '../../../src/protocol/slots/slot-set.ts';
 import { formatNodeLine } from '../../../src/protocol/text/nodes.ts';
 import { type Listener, listen } from './listen.ts';
@@ -229,19 +229,19 @@ export class FakeCluster {
       case 'SETSLOT':
         return this.#setSlot(node, Number(words[2]), (words[3] ?? '').toUpperCase(), words[4] ?? '');
       case 'CONFIG':
-        return array(['cluster-node-timeout', '1000']);
+        return bulkArray(['cluster-node-timeout', '1000']);
       case 'MEMORY':
         return `:${this.sizeOf(words[2] ?? '')}\r\n`;
       case 'DBSIZE':
         return `:${countOf(node)}\r\n`;
       case 'SCAN': {
         const keys = [...node.keys.values()].flatMap((slotKeys) => [...slotKeys.keys()]);
-        return `*2\r\n${bulk('0')}${array(keys)}`;
+        return `*2\r\n${bulk('0')}${bulkArray(keys)}`;
       }
       case 'COUNTKEYSINSLOT':
         return `:${node.keysIn(Number(words[2])).size}\r\n`;
       case 'GETKEYSINSLOT':
-        return array([...node.keysIn(Number(words[2])).keys()].slice(0, Number(words[3])));
+        return bulkArray([...node.keysIn(Number(words[2])).keys()].slice(0, Number(words[3])));
       case 'MIGRATE':
         return this.#migrate(node, words);
       case 'ASKING':
@@ -362,9 +362,4 @@ export class FakeCluster {
 
 function countOf(node: FakeNode): number {
   return [...node.keys.values()].reduce((sum, keys) => sum + keys.size, 0);
-}
-
-
-function array(items: readonly string[]): string {
-  return `*${items.length}\r\n${items.map(bulk).join('')}`;
 }

@@ -2,8 +2,7 @@
 import { seededRandom } from '../../../src/core/random.ts';
 import { VirtualClock } from '../../../src/core/virtual-clock.ts';
 import type { Config } from '../../../src/node/config/config.ts';
-import type { Stats } from '../../../src/node/config/stats.ts';
-import { createStats } from '../../../src/node/config/stats.ts';
+import { createStats, type Stats } from '../../../src/node/config/stats.ts';
 import type { Database } from '../../../src/node/keyspace/database.ts';
 import type { KeyspaceHooks } from '../../../src/node/keyspace/hooks.ts';
 import { createKeyspace, type Keyspace } from '../../../src/node/keyspace/keyspace.ts';

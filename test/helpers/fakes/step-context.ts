@@ -1,14 +1,23 @@
 /** The context of a step that a test runs without a plan. */
 
 import { onTestFinished } from 'vitest';
-import type { ClientPool } from '../../../src/client/pool.ts';
+import { type ClientOptions, defaultClientOptions } from '../../../src/client/node-client.ts';
+import { ClientPool } from '../../../src/client/pool.ts';
 import type { StepContext } from '../../../src/context/context.ts';
 import { CrashWatch } from '../../../src/context/guards/crash-watch.ts';
 import { Guards } from '../../../src/context/guards/guards.ts';
 import { Job } from '../../../src/context/jobs/job.ts';
 import { Pace } from '../../../src/context/throttle/pace.ts';
+import { systemClock } from '../../../src/core/clock.ts';
 import { seededRandom } from '../../../src/core/random.ts';
 import { defaultMoveOptions } from '../../../src/plan/plan.ts';
+
+/** A pool that is closed after the test. */
+export function testPool(options: Partial<ClientOptions> = {}): ClientPool {
+  const pool = new ClientPool({ ...defaultClientOptions, ...options }, systemClock);
+  onTestFinished(() => pool.close());
+  return pool;
+}
 
 /** The guards are real, and no master fails over. */
 export function stepContext(pool: ClientPool, given: Partial<StepContext> = {}): StepContext {

@@ -1,5 +1,6 @@
 /** Runs the built trib and redis-cli, and captures their output and exit code. */
 
+import { expect } from 'vitest';
 import { currentWorld } from '../../sim/world/world.ts';
 import { until } from '../servers/servers.ts';
 import { startProgram, startTrib, tribScript } from './running-program.ts';
@@ -32,6 +33,13 @@ export async function expectDone(...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await trib(words, { timeoutMs: 120_000 });
   if (code === 0 && stderr === '') return stdout;
   throw new Error(`trib ${words.join(' ')} exited with ${code}:\n${stdout.slice(-2000)}${stderr}`);
+}
+
+/** Expects that a program succeeds without a word on standard error. */
+export async function cleanly(running: Promise<Ran>): Promise<Ran> {
+  const ran = await running;
+  expect([ran.code, ran.stderr], ran.stdout.slice(-2000)).toEqual([0, '']);
+  return ran;
 }
 
 /** Runs `trib ...args` and sends it a signal as soon as `when` returns true for its output. */

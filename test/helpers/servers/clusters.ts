@@ -18,6 +18,8 @@ export interface LiveCluster extends AsyncDisposable {
   /** The members, masters first, then the spares. */
   readonly nodes: readonly testing.TestNode[];
   readonly addresses: readonly string[];
+  /** The address of the first node. */
+  readonly seed: string;
   readonly ports: readonly number[];
   /** By port. */
   readonly ids: ReadonlyMap<number, string>;
@@ -89,6 +91,7 @@ function byIndex(cluster: testing.TestCluster): LiveCluster {
     dir,
     call,
     addresses: nodes.map(({ address }) => address),
+    seed: nodes[0]?.address ?? '',
     idOf: (index) => ids.get(nodeAt(index).port) ?? '',
     async topology(index = 0) {
       for await (const event of surveyCluster({ seeds: [{ host: '127.0.0.1', port: nodeAt(index).port }] }))

@@ -57,6 +57,13 @@ export function on(engine: TestEngine): { readonly engine?: string } {
 export const withVectorSets: readonly TestEngine[] = ['bundled', 'redis-8', 'redis-8.6', 'redis-8.8'];
 export const withFieldExpiry: readonly TestEngine[] = [...withVectorSets, 'redis-7.4', 'valkey-9'];
 
+/** Both ends of a link between two servers, with the bundled node at one end or at both. */
+export const pairsWithBundled: readonly (readonly [TestEngine, TestEngine])[] = [
+  ['bundled', 'redis-server'],
+  ['redis-server', 'bundled'],
+  ['bundled', 'bundled'],
+];
+
 /** True for Redis 6.0 and 6.2. */
 export function isRedis6(engine: string): boolean {
   return engine.startsWith('redis-6');

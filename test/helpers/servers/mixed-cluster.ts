@@ -4,7 +4,6 @@
  * port.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,7 +13,7 @@ import { NodeStartError, type RunningNode, startNode } from '../../../src/node/n
 import { SLOT_COUNT } from '../../../src/protocol/slots/key-slot.ts';
 import { RawConnection, type RawReply } from '../clients/raw-connection.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
-import { runNode } from './node-process.ts';
+import { killChild, runNode } from './node-process.ts';
 import { until } from './servers.ts';
 
 export type ClusterEngine = 'bundled-process' | TestEngine;
@@ -90,10 +89,7 @@ export class ClusterMember {
     this.#node = undefined;
     const child = this.#process;
     this.#process = undefined;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const ended = once(child, 'exit');
-    child.kill('SIGKILL');
-    await ended;
+    await killChild(child);
   }
 
   call(...args: (string | number)[]): Promise<RawReply> {

@@ -1,5 +1,7 @@
 /** Starts the built trib-node as a separate process and captures its output. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { until } from './servers.ts';
 
@@ -45,4 +47,12 @@ export function nodeReady(running: NodeProcess): Promise<void> {
     if (running.exitCode !== undefined) throw new Error(`ended: ${running.stderr}${running.stdout}`);
     return /eady to accept connections/.test(running.stdout);
   }, 'the node to be ready');
+}
+
+/** Kills a process, unless it has ended, and waits for its end. */
+export async function killChild(child: ChildProcess | undefined): Promise<void> {
+  if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
+  const ended = once(child, 'exit');
+  child.kill('SIGKILL');
+  await ended;
 }

@@ -1,15 +1,14 @@
 /** Starts Sentinels of any engine on free ports, each with its own sentinel.conf, and servers that they watch. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { programOf, type TestEngine } from './engines.ts';
-import { until } from './servers.ts';
+import { killChild } from './node-process.ts';
+import { freePort, until } from './servers.ts';
 import { type Standalone, startStandalone } from './standalone.ts';
 
 export interface TestSentinel {
@@ -32,7 +31,7 @@ export async function startSentinel(engine: TestEngine, lines: readonly string[]
   mkdirSync(join(dir, 'data'));
   const file = join(dir, 'sentinel.conf');
   const logFile = join(dir, 'log');
-  const [port = 0] = await freePorts(1, systemRandom);
+  const port = await freePort();
   const own = [`port ${port}`, 'bind 127.0.0.1', `dir ${join(dir, 'data')}`, `logfile ${logFile}`];
   writeFileSync(file, [...own, ...lines, ''].join('\n'));
   let node: RunningNode | undefined;
@@ -41,11 +40,7 @@ export async function startSentinel(engine: TestEngine, lines: readonly string[]
   const stop = async (): Promise<void> => {
     client?.close();
     await node?.close();
-    if (child && child.exitCode === null && child.signalCode === null) {
-      const ended = once(child, 'exit');
-      child.kill('SIGKILL');
-      await ended;
-    }
+    await killChild(child);
     rmSync(dir, { recursive: true, force: true });
   };
   try {

@@ -121,6 +121,12 @@ export async function startServers(
   };
 }
 
+/** Returns a port that is free, as is its bus port. */
+export async function freePort(): Promise<number> {
+  const [port = 0] = await freePorts(1, systemRandom);
+  return port;
+}
+
 /** Polls `condition` every 20 ms until it is true. After `timeoutMs`, throws an error that names `what`. */
 export async function until(
   condition: () => boolean | Promise<boolean>,

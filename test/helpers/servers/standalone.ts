@@ -4,7 +4,6 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +13,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../clients/raw-connection.ts';
 import { allowDebug, programOf, type TestEngine } from './engines.ts';
+import { killChild } from './node-process.ts';
 import { until } from './servers.ts';
 
 export interface Standalone extends AsyncDisposable {
@@ -45,11 +45,7 @@ export async function startStandalone(
   const stop = async (): Promise<void> => {
     client?.close();
     await node?.close();
-    if (redis && redis.exitCode === null && redis.signalCode === null) {
-      const ended = once(redis, 'exit');
-      redis.kill('SIGKILL');
-      await ended;
-    }
+    await killChild(redis);
     rmSync(dir, { recursive: true, force: true });
   };
   try {
@@ -107,6 +103,12 @@ export async function startLoaded(engine: TestEngine, ...directives: string[]): 
   const server = await startForTest(engine, ...directives);
   await until(async () => (await server.info('loading')) === '0', 'the end of the loading');
   return server;
+}
+
+/** Makes one server the replica of another, and waits until its link is up. */
+export async function replicate(replica: Standalone, master: { readonly port: number }): Promise<void> {
+  await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
+  await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
 }
 
 export async function shutDown(server: Standalone): Promise<void> {

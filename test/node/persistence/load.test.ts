@@ -1,13 +1,11 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { NodeStartError, startNode } from '../../../src/node/node.ts';
 import { RdbWriter } from '../../../src/protocol/rdb/writer.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
 
 const POSITION = { id: 'a'.repeat(40), offset: 1234, streamDb: 1 };
@@ -106,7 +104,7 @@ describe('loading an RDB file', () => {
     expect(master.log.join('\n')).toMatch(/DB loaded from disk: \d+\.\d{3} seconds/);
     expect(master.node?.parts.persistence.position).toEqual(POSITION);
     await master.stop();
-    const [nobody = 0] = await freePorts(1, systemRandom);
+    const nobody = await freePort();
     await using replica = await startStandalone('bundled', [
       '--dir',
       dir,

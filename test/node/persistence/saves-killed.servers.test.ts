@@ -2,12 +2,11 @@ import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
 import { seededRandom, systemRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
 import { nodeReady, runNode } from '../../helpers/servers/node-process.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 
 /** `npm run test:long -- kills` runs 200 rounds; otherwise only a few. */
 const rounds = process.env['TRIB_KILLS'] === 'all' ? 200 : 8;
@@ -30,7 +29,7 @@ describe(`a node killed during a save (seed ${seed})`, () => {
 
   it(`keeps a complete and consistent RDB file, old or new (${rounds} kills)`, async () => {
     const random = seededRandom(seed);
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const argv = ['--port', String(port), '--bind', '127.0.0.1', '--dir', dir, '--save', ''];
     let generation = 0;
     let saved = 0;

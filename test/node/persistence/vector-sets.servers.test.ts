@@ -5,8 +5,7 @@ import { run } from '../../helpers/data/expiring-hashes.ts';
 import { addVectorSets, readVectorSets, vectorKeys } from '../../helpers/data/vector-sets.ts';
 import { describeOn } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import type { Standalone } from '../../helpers/servers/standalone.ts';
-import { shutDown } from '../../helpers/servers/standalone.ts';
+import { type Standalone, shutDown } from '../../helpers/servers/standalone.ts';
 import { dir, start, useSetUp } from './vector-sets.shared.ts';
 
 useSetUp();

@@ -4,11 +4,12 @@ import { describe, expect, it } from 'vitest';
 import { type Random, seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { stringWrite as anyWrite, binary, startTraffic } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { inTier, needs, pairsWithBundled } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import {
   contentsOf,
   differences,
+  replicate,
   type Standalone,
   startUndelayed,
 } from '../../helpers/servers/standalone.ts';
@@ -49,13 +50,7 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
   }
 }
 
-const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
-  ['redis-server', 'bundled'],
-  ['bundled', 'redis-server'],
-  ['bundled', 'bundled'],
-];
-
-describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, replicaEngine) => {
+describe.each(inTier(pairsWithBundled))('%s as master, %s as replica', (masterEngine, replicaEngine) => {
   it(`syncs while clients write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
     const master = await startUndelayed(masterEngine);
@@ -81,8 +76,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     const random = seededRandom(seed);
     const master = await startUndelayed(masterEngine);
     const replica = await startUndelayed(replicaEngine);
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
+    await replicate(replica, master);
     const stop = startTraffic(master.client, random);
     for (let round = 0; round < 3; round++) {
       await new Promise((resolve) => setTimeout(resolve, 60));
@@ -99,8 +93,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
   it('WAIT counts acknowledgements', needs(masterEngine, replicaEngine), async () => {
     const master = await startUndelayed(masterEngine);
     const replica = await startUndelayed(replicaEngine);
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
+    await replicate(replica, master);
     for (let i = 0; i < 5; i++) {
       await master.client.text('INCR', 'n');
       expect(await master.client.call('WAIT', 1, 5000)).toBe(1);
@@ -121,8 +114,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     ];
     await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
     await fill(master.client, random, 1000);
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
+    await replicate(replica, master);
     await master.client.pipeline(Array.from({ length: 50 }, () => anyWrite(random)).flat());
     await until(
       async () => (await master.info('master_repl_offset')) === (await replica.info('slave_repl_offset')),
@@ -131,8 +123,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     const id = await master.info('master_replid');
     expect(await replica.client.text('REPLICAOF', 'NO', 'ONE')).toBe('OK');
     expect(await replica.info('master_replid2')).toBe(id);
-    await master.client.text('REPLICAOF', '127.0.0.1', replica.port);
-    await linkUp(master);
+    await replicate(master, replica);
     await replica.client.pipeline(Array.from({ length: 50 }, () => anyWrite(random)).flat());
     await expectSame(replica, master);
     expect(await replica.info('sync_partial_ok')).toBe('1');
@@ -144,8 +135,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     await master.client.text('AUTH', 'se cret');
     const replica = await startUndelayed(replicaEngine, '--masterauth', 'se cret');
     await master.client.text('SET', 'a', '1');
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
+    await replicate(replica, master);
     expect(await replica.client.text('GET', 'a')).toBe('1');
     expect(replica.log.concat(master.log).join('\n')).not.toContain('cret');
   });
@@ -155,8 +145,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     await master.client.text('ACL', 'SETUSER', 'follower', 'on', '>pass', '+psync', '+replconf', '+ping');
     await master.client.text('ACL', 'SETUSER', 'default', 'resetpass', '>other');
     const replica = await startUndelayed(replicaEngine, '--masteruser', 'follower', '--masterauth', 'pass');
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await linkUp(replica);
+    await replicate(replica, master);
     await master.client.text('SET', 'a', '1');
     await master.client.call('WAIT', 1, 5000);
     expect(await replica.client.text('GET', 'a')).toBe('1');
@@ -175,8 +164,7 @@ describe.each(inTier(pairs))('%s as master, %s as replica', (masterEngine, repli
     async () => {
       const master = await startUndelayed(masterEngine);
       const replica = await startUndelayed(replicaEngine);
-      await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-      await linkUp(replica);
+      await replicate(replica, master);
       await master.client.text('DEBUG', 'SET-ACTIVE-EXPIRE', 0);
       await master.client.text('SET', 'short', 'v', 'PX', 30);
       await master.client.call('WAIT', 1, 5000);
@@ -206,11 +194,9 @@ describe.each(
         await startUndelayed(third),
       ];
       await fill(top.client, random, 1000);
-      await middle.client.text('REPLICAOF', '127.0.0.1', top.port);
-      await linkUp(middle);
+      await replicate(middle, top);
       const stop = startTraffic(top.client, random);
-      await bottom.client.text('REPLICAOF', '127.0.0.1', middle.port);
-      await linkUp(bottom);
+      await replicate(bottom, middle);
       await new Promise((resolve) => setTimeout(resolve, 100));
       expect(await middle.client.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain(
         ` addr=127.0.0.1:${top.port} `,

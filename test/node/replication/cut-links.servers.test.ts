@@ -3,12 +3,13 @@
  * partial syncs must suffice.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import type { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite, startTraffic } from '../../helpers/clients/write-traffic.ts';
 import { forward, type Listener, listen } from '../../helpers/fakes/listen.ts';
-import { needs, runsSlowTests, type TestEngine } from '../../helpers/servers/engines.ts';
+import { needs, pairsWithBundled, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
@@ -55,15 +56,7 @@ async function expectSame(master: Standalone, replica: Standalone): Promise<void
   expect(await digests(replica.client)).toEqual(await digests(master.client));
 }
 
-const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
-  ['redis-server', 'bundled'],
-  ['bundled', 'redis-server'],
-  ['bundled', 'bundled'],
-];
-
-describe.each(pairs.filter((pair) => pair.some(runsSlowTests)))(
+describe.each(pairsWithBundled.filter((pair) => pair.some(runsSlowTests)))(
   '%s as master, %s as replica',
   (masterEngine, replicaEngine) => {
     it.each([

@@ -4,16 +4,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { seededRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { anyWrite } from '../../helpers/clients/write-traffic.ts';
-import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { inTier, needs, pairsWithBundled, type TestEngine } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
+import { replicate, type Standalone, startUndelayed } from '../../helpers/servers/standalone.ts';
 
 const seed = 20261217;
 
 async function startPair(engines: readonly [TestEngine, TestEngine]) {
   const [master, replica] = [await startUndelayed(engines[0]), await startUndelayed(engines[1])];
-  await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-  await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+  await replicate(replica, master);
   await until(async () => (await master.info('slave0')).includes('state=online'), 'the replica online');
   return { master, replica };
 }
@@ -33,13 +32,7 @@ async function suspend(server: Standalone, seconds: number): Promise<{ end: Prom
 
 const state = (server: Standalone): Promise<string> => server.info('master_failover_state');
 
-describe.each(
-  inTier([
-    ['bundled', 'redis-server'],
-    ['redis-server', 'bundled'],
-    ['bundled', 'bundled'],
-  ] as const),
-)('from %s to %s', (masterEngine, replicaEngine) => {
+describe.each(inTier(pairsWithBundled))('from %s to %s', (masterEngine, replicaEngine) => {
   it(`FAILOVER loses no write (seed ${seed})`, needs(masterEngine, replicaEngine), async () => {
     const random = seededRandom(seed);
     const { master, replica } = await startPair([masterEngine, replicaEngine]);

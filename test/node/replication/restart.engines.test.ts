@@ -1,13 +1,11 @@
 /** A restarted master or replica resumes replication with a partial sync. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../src/node/node.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { inTier, needs, type TestEngine } from '../../helpers/servers/engines.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 import { type Standalone, startForTest, startUndelayed } from '../../helpers/servers/standalone.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
@@ -16,7 +14,7 @@ simulated();
 /** A node with its own folder, which can be stopped with SHUTDOWN and restarted. */
 async function restartableNode(...directives: string[]) {
   const dir = tempDir();
-  const [port = 0] = await freePorts(1, systemRandom);
+  const port = await freePort();
   let node: RunningNode | undefined;
   onTestFinished(() => node?.close());
   const argv = ['--dir', dir, '--port', String(port), '--save', '3600 1', '--repl-diskless-sync-delay', '0'];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { needs, type TestEngine } from '../../helpers/servers/engines.ts';
+import { needs, pairsWithBundled } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { contentsOf, startStandalone } from '../../helpers/servers/standalone.ts';
 
@@ -15,11 +15,7 @@ const script = `
   return redis.pcall('incr', KEYS[1])`;
 
 describe('replication of scripts by their effects', needs('redis-server'), () => {
-  it.each<[TestEngine, TestEngine]>([
-    ['bundled', 'redis-server'],
-    ['redis-server', 'bundled'],
-    ['bundled', 'bundled'],
-  ])('from %s to %s', async (masterEngine, replicaEngine) => {
+  it.each(pairsWithBundled)('from %s to %s', async (masterEngine, replicaEngine) => {
     await using master = await startStandalone(masterEngine, ['--repl-diskless-sync-delay', '0']);
     await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
     await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');

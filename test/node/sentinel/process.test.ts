@@ -3,11 +3,9 @@ import { once } from 'node:events';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
-import { until } from '../../helpers/servers/servers.ts';
+import { freePort, until } from '../../helpers/servers/servers.ts';
 
 describe('the process of a Sentinel', () => {
   let dir: string;
@@ -17,7 +15,7 @@ describe('the process of a Sentinel', () => {
 
   beforeEach(async () => {
     dir = tempDir();
-    [port = 0] = await freePorts(1, systemRandom);
+    port = await freePort();
     const lines = [`port ${port}`, `dir ${dir}`, 'sentinel monitor mymaster 127.0.0.1 1 2'];
     writeFileSync(join(dir, 'sentinel.conf'), lines.join('\n'));
     symlinkSync(resolve(import.meta.dirname, '../../../bin/trib-node.js'), join(dir, 'redis-sentinel'));

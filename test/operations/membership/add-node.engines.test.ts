@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
-import { expectDone, redisCli, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, redisCli, trib } from '../../helpers/programs/run.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7 } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -80,8 +80,7 @@ describeOnRedis7('trib add-node', (redis7) => {
     await live.call(4, 'FUNCTION', 'FLUSH');
     expect((await trib(['add-node', address, seed])).code).toBe(0);
     const words = ['reshard', seed, '--from', live.idOf(0), '--to', live.idOf(4), '--slots', '5', '--yes'];
-    const moved = await trib(words);
-    expect([moved.code, moved.stderr]).toEqual([0, '']);
+    await cleanly(trib(words));
     expect(nodeById(await live.topology(), live.idOf(4))?.slotCount).toBe(5);
   });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { nodeById } from '../../../src/cluster/topology.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
@@ -29,8 +29,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       await client.text('FLUSHALL');
       expect(await client.call('WAIT', 1, 30_000)).toBe(1);
       // Without its replica, node 6 has the fewest replicas itself, but must not be chosen.
-      const removed = await trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' });
-      expect([removed.code, removed.stderr]).toEqual([0, '']);
+      const removed = await cleanly(trib(['del-node', seed, live.idOf(6)], { input: 'yes\n' }));
       await expect(live.normalise(removed.stdout)).toMatchFileSnapshot('../../transcripts/del-node.txt');
       const topology = await live.topology();
       expect(nodeById(topology, live.idOf(6))).toBeUndefined();
@@ -50,10 +49,9 @@ describeOnRedis7('trib del-node', (redis7) => {
         replicas: 0,
         directives: [['cluster-require-full-coverage', 'no']],
       });
-      const [seed = ''] = live.addresses;
-      expect((await trib(['drain', seed, live.idOf(3), '--yes'])).code).toBe(0);
+      expect((await trib(['drain', live.seed, live.idOf(3), '--yes'])).code).toBe(0);
       await live.kill(3);
-      const removed = await expectDone('del-node', seed, live.idOf(3), '--yes');
+      const removed = await expectDone('del-node', live.seed, live.idOf(3), '--yes');
       expect(removed).not.toContain('CLUSTER RESET');
       expect(await Promise.all([0, 1, 2].map((index) => knows(live, index, live.idOf(3))))).toEqual([
         false,
@@ -65,7 +63,7 @@ describeOnRedis7('trib del-node', (redis7) => {
       for (const peer of [0, 1])
         await until(async () => /master,fail/.test(String(await live.linesOf(peer))), 'a failing master');
       const before = await live.fingerprint(0);
-      const refused = await trib(['del-node', seed, live.idOf(2), '--drain', '--yes']);
+      const refused = await trib(['del-node', live.seed, live.idOf(2), '--drain', '--yes']);
       expect([refused.code, live.normalise(refused.stderr)]).toEqual([
         5,
         expect.stringContaining('[ERR] Node 127.0.0.1:7003 does not answer and still owns'),
@@ -76,19 +74,18 @@ describeOnRedis7('trib del-node', (redis7) => {
 
   it('refuses data loss and invalid input, and changes nothing', async () => {
     await using live = await startCluster(3, { ...redis7, spares: 1 });
-    const [seed = ''] = live.addresses;
     const refusal = (...words: string[]) => refusalOf(live, [0, 1, 2, 3], words);
-    expect(await refusal('del-node', seed, live.idOf(1), '--yes')).toEqual([
+    expect(await refusal('del-node', live.seed, live.idOf(1), '--yes')).toEqual([
       5,
       '[ERR] Node 127.0.0.1:7002 is not empty! Reshard data away and try again.',
     ]);
-    expect(await refusal('del-node', seed, 'ffff', '--yes')).toEqual([
+    expect(await refusal('del-node', live.seed, 'ffff', '--yes')).toEqual([
       2,
       'No node of the cluster matches "ffff".',
     ]);
-    expect(await refusal('del-node', seed)).toEqual([2, 'Missing NODE, the node to remove.']);
+    expect(await refusal('del-node', live.seed)).toEqual([2, 'Missing NODE, the node to remove.']);
     expect(await refusal('del-node')).toEqual([2, 'Missing HOST:PORT, a node of the cluster.']);
-    expect(await refusal('del-node', seed, live.idOf(1), 'more')).toEqual([
+    expect(await refusal('del-node', live.seed, live.idOf(1), 'more')).toEqual([
       2,
       expect.stringContaining('too many.'),
     ]);
@@ -96,19 +93,19 @@ describeOnRedis7('trib del-node', (redis7) => {
       3,
       expect.stringContaining('Cannot connect to 127.0.0.1:1'),
     ]);
-    expect(await refusal('del-node', seed, live.idOf(3), '--yes')).toEqual([
+    expect(await refusal('del-node', live.seed, live.idOf(3), '--yes')).toEqual([
       2,
       expect.stringContaining('No node'),
     ]);
-    expect(await refusal('del-node', seed, live.idOf(1), '--drain', '--dry-run')).toEqual([0, '']);
-    expect(await refusal('del-node', seed, live.idOf(1), '--drain')).toEqual([
+    expect(await refusal('del-node', live.seed, live.idOf(1), '--drain', '--dry-run')).toEqual([0, '']);
+    expect(await refusal('del-node', live.seed, live.idOf(1), '--drain')).toEqual([
       2,
       expect.stringContaining('Missing --yes.'),
     ]);
     // An empty master with an open slot.
-    expect((await trib(['add-node', live.addresses[3] ?? '', seed])).code).toBe(0);
+    expect((await trib(['add-node', live.addresses[3] ?? '', live.seed])).code).toBe(0);
     await live.call(3, 'CLUSTER', 'SETSLOT', 7, 'IMPORTING', live.idOf(0));
-    expect(await refusal('del-node', seed, live.idOf(3), '--yes')).toEqual([
+    expect(await refusal('del-node', live.seed, live.idOf(3), '--yes')).toEqual([
       5,
       'Slots are still moving between 127.0.0.1:7004 and another node, and either may have keys of them.',
     ]);

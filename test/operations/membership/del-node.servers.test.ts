@@ -4,7 +4,7 @@ import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../../helpers/programs/run.ts';
 import { startCluster, textsOf } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7 } from '../../helpers/servers/engines.ts';
@@ -20,7 +20,6 @@ describeOnRedis7(
         replicas: 1,
         directives: [['cluster-migration-barrier', '100']],
       });
-      const [seed = ''] = live.addresses;
       const dataset = makeDataset(5000, 20_261_120, Date.now());
       await loadDataset(live.ports[1] ?? 0, dataset);
       const traffic = startTraffic(live.ports[1] ?? 0, 4, 50);
@@ -29,17 +28,9 @@ describeOnRedis7(
       const [replica] = replicasOf(before, live.idOf(0));
       const copies = await countCopies(live);
       // HOST:PORT is the node to remove.
-      const removed = await trib([
-        'del-node',
-        seed,
-        live.idOf(0),
-        '--drain',
-        '--yes',
-        '--json',
-        '--max-load',
-        '100',
-      ]);
-      expect([removed.code, removed.stderr], removed.stdout.slice(0, 2000)).toEqual([0, '']);
+      const removed = await cleanly(
+        trib(['del-node', live.seed, live.idOf(0), '--drain', '--yes', '--json', '--max-load', '100']),
+      );
       expect(JSON.parse(removed.stdout)).toMatchObject({ ok: true, operation: 'del-node', slots: 5461 });
       await expectUndisturbed(traffic);
       await copies.expect(1, removed.stdout);

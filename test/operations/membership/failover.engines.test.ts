@@ -29,9 +29,8 @@ describeOnRedis7('trib failover', (redis7) => {
       replicas: 1,
       directives: [['cluster-migration-barrier', '100']],
     });
-    const [seed = ''] = live.addresses;
     const replica = await replicaOf(0);
-    const done = await expectDone('failover', seed, live.addresses[replica] ?? '');
+    const done = await expectDone('failover', live.seed, live.addresses[replica] ?? '');
     expect(done).toContain('[OK] The replica is now the master.');
     for (const index of [0, 1, 2, 3, 4, 5]) {
       const lines = String(await live.call(index, 'CLUSTER', 'NODES')).split('\n');
@@ -42,18 +41,18 @@ describeOnRedis7('trib failover', (redis7) => {
       ]);
     }
     const refusal = (...words: string[]) => refusalOf(live, [1, 2], ['failover', ...words]);
-    expect(await refusal(seed, live.idOf(1))).toEqual([
+    expect(await refusal(live.seed, live.idOf(1))).toEqual([
       2,
       '127.0.0.1:7002 is a master; name the replica to promote.',
     ]);
-    expect(await refusal(seed, 'ffff')).toEqual([2, 'No node of the cluster matches "ffff".']);
-    expect(await refusal(seed)).toEqual([2, 'Missing REPLICA, the replica to promote.']);
-    expect(await refusal(seed, live.idOf(0), '--force', '--takeover')).toEqual([2, expect.any(String)]);
+    expect(await refusal(live.seed, 'ffff')).toEqual([2, 'No node of the cluster matches "ffff".']);
+    expect(await refusal(live.seed)).toEqual([2, 'Missing REPLICA, the replica to promote.']);
+    expect(await refusal(live.seed, live.idOf(0), '--force', '--takeover')).toEqual([2, expect.any(String)]);
     expect(await refusal('127.0.0.1:1', live.idOf(0))).toEqual([
       3,
       expect.stringContaining('Cannot connect'),
     ]);
-    expect((await refusal(seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
+    expect((await refusal(live.seed, live.idOf(0), '--dry-run'))[0]).toBe(0);
   });
 
   if (runsSlowTests(redis7.engine))

@@ -19,7 +19,6 @@ describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
       processes: true,
       directives: [['bind', hosts.join(' ')]],
     });
-    const [seed = ''] = live.addresses;
     const masterIds = [0, 1, 2].map(live.idOf);
     for (const { id, masterId, address } of (await live.topology()).nodes) {
       const place = places[(masterIds.indexOf(masterId ?? id) + Number(masterId !== undefined)) % 3] ?? '';
@@ -36,18 +35,18 @@ describeOn(['bundled', 'redis-server', 'valkey-9'], (engine) => {
     expect(await placesOfMasters()).toEqual(places);
     await callOwner(live, 'SET', 'b', 'value');
     const failovers = async (...flags: string[]): Promise<number> => {
-      const { code, stdout } = await trib(['failover', seed, ...flags, '--json']);
+      const { code, stdout } = await trib(['failover', live.seed, ...flags, '--json']);
       expect(code, stdout).toBe(0);
       return JSON.parse(stdout).plan.steps.filter(({ kind }: { kind: string }) => kind === 'failover').length;
     };
 
     for (const count of [1, 0]) expect(await failovers('--away-from', places[0] ?? '')).toBe(count);
     expect(await placesOfMasters()).toEqual([places[1], places[1], places[2]]);
-    expect((await trib(['check', seed])).stdout).toContain(`trib failover ${seed} --spread`);
+    expect((await trib(['check', live.seed])).stdout).toContain(`trib failover ${live.seed} --spread`);
     for (const count of [1, 0]) expect(await failovers('--spread')).toBe(count);
     expect(await placesOfMasters()).toEqual(places);
-    expect((await trib(['check', seed])).stdout).not.toContain('--spread');
+    expect((await trib(['check', live.seed])).stdout).not.toContain('--spread');
     expect(await callOwner(live, 'GET', 'b')).toBe('value');
-    expect((await trib(['failover', seed, '--away-from', '127.0.0.9'])).code).toBe(2);
+    expect((await trib(['failover', live.seed, '--away-from', '127.0.0.9'])).code).toBe(2);
   });
 });

@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../src/core/ports.ts';
-import { systemRandom } from '../../../src/core/random.ts';
 import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { expectDone, trib } from '../../helpers/programs/run.ts';
 import { startProgram } from '../../helpers/programs/running-program.ts';
 import { type LiveCluster, startCluster } from '../../helpers/servers/clusters.ts';
 import { describeOnRedis7, describeSimulated, isInTier, needs } from '../../helpers/servers/engines.ts';
+import { freePort } from '../../helpers/servers/servers.ts';
 import { simulated } from '../../sim/world/vitest.ts';
 
 const root = join(import.meta.dirname, '../../..');
@@ -23,8 +22,7 @@ describeOnRedis7('trib set-timeout', (redis7) => {
   if (redis7.engine === 'bundled') simulated();
   it('prints the lines of redis-cli, and reports nodes that cannot save the timeout', async () => {
     live = await startCluster(3, redis7);
-    const [seed = ''] = live.addresses;
-    const set = await expectDone('set-timeout', seed, '2500');
+    const set = await expectDone('set-timeout', live.seed, '2500');
     const lines = live.normalise(set).split('\n');
     // Nodes reply in any order.
     const isSet = (line: string): boolean => line.startsWith('***');
@@ -33,16 +31,15 @@ describeOnRedis7('trib set-timeout', (redis7) => {
       '../../transcripts/set-timeout.txt',
     );
     expect(await Promise.all([0, 1, 2].map(timeoutOf))).toEqual(['2500', '2500', '2500']);
-    const dry = await trib(['set-timeout', seed, '9000', '--dry-run']);
+    const dry = await trib(['set-timeout', live.seed, '9000', '--dry-run']);
     expect([dry.code, await timeoutOf(0)]).toEqual([0, '2500']);
   });
 
   it('exits 1 if a node fails, and sets the others', async () => {
     live = await startCluster(3, redis7);
-    const [seed = ''] = live.addresses;
     await live.call(1, 'ACL', 'SETUSER', 'default', '-config|set');
     await live.kill(2);
-    const set = await trib(['set-timeout', seed, '3000']);
+    const set = await trib(['set-timeout', live.seed, '3000']);
     const text = live.normalise(set.stdout);
     expect(set.code).toBe(1);
     expect(text).toContain('*** New timeout set for 127.0.0.1:7001');
@@ -50,7 +47,7 @@ describeOnRedis7('trib set-timeout', (redis7) => {
     expect(text).toContain('ERR setting node-timeout for 127.0.0.1:7003: Cannot connect');
     expect(text).toContain('>>> New node timeout set. 1 OK, 2 ERR.');
     expect(await timeoutOf(0)).toBe('3000');
-    const json = await trib(['set-timeout', seed, '3000', '--json']);
+    const json = await trib(['set-timeout', live.seed, '3000', '--json']);
     expect([json.code, JSON.parse(json.stdout)]).toEqual([1, expect.objectContaining({ ok: false })]);
   });
 
@@ -75,7 +72,7 @@ describe('trib set-timeout with configuration files', () => {
   for (const [title, engine, program] of programs.filter(([, engine]) => isInTier(engine)))
     it(`saves the timeout to the configuration file of a ${title}`, needs(engine), async () => {
       const dir = tempDir();
-      const [port = 0] = await freePorts(1, systemRandom);
+      const port = await freePort();
       const file = join(dir, 'node.conf');
       const lines = [
         `port ${port}`,
@@ -103,23 +100,22 @@ describe('trib set-timeout with configuration files', () => {
 describeSimulated('trib wait', (redis7) => {
   it('returns when the condition holds, or exits 6 and lists what is missing', async () => {
     live = await startCluster(6, { ...redis7, replicas: 1 });
-    const [seed = ''] = live.addresses;
-    const ready = await trib(['wait', seed, '--for', 'ok', '--for', 'converged', '--for', 'replicas']);
+    const ready = await trib(['wait', live.seed, '--for', 'ok', '--for', 'converged', '--for', 'replicas']);
     expect([ready.code, ready.stderr, ready.stdout]).toEqual([0, '', '[OK] The cluster is ready.\n']);
-    const data = await trib(['wait', seed, '--for', 'ok,replicas', '--json']);
+    const data = await trib(['wait', live.seed, '--for', 'ok,replicas', '--json']);
     expect(JSON.parse(data.stdout)).toMatchObject({ ok: true, operation: 'wait', outcome: 'done' });
 
     await live.call(1, 'CLUSTER', 'DELSLOTS', 5461);
-    const late = await trib(['wait', seed, '--for', 'ok', '--for', 'converged', '--timeout', '700']);
+    const late = await trib(['wait', live.seed, '--for', 'ok', '--for', 'converged', '--timeout', '700']);
     expect(late.code).toBe(6);
     expect(live.normalise(late.stderr)).toContain('ok: 1 slot has no master');
     expect(live.normalise(late.stderr)).toContain('converged: Nodes disagree about slots 5461');
     // The command must wait, not only check once.
-    const waiting = trib(['wait', seed, '--timeout', '20000']);
+    const waiting = trib(['wait', live.seed, '--timeout', '20000']);
     await live.call(1, 'CLUSTER', 'ADDSLOTS', 5461);
     expect([(await waiting).code, (await waiting).stderr]).toEqual([0, '']);
     await live.kill(5);
-    const away = await trib(['wait', seed, '--for', 'replicas', '--timeout', '500']);
+    const away = await trib(['wait', live.seed, '--for', 'replicas', '--timeout', '500']);
     expect([away.code, live.normalise(away.stderr)]).toEqual([
       6,
       expect.stringContaining('replica 127.0.0.1:7006 is not up to date: it does not answer'),
@@ -147,15 +143,14 @@ describe('trib call', () => {
 
   it('does not wait for a hanging node before it calls the others, and exits 1', async () => {
     live = await startCluster(3, { engine: 'bundled', version: 'redis-7.0' });
-    const [seed = ''] = live.addresses;
-    const aliases = await trib(['call', seed, 'ping', '--only-masters', '--json']);
+    const aliases = await trib(['call', live.seed, 'ping', '--only-masters', '--json']);
     expect(JSON.parse(aliases.stdout).replies).toHaveLength(3);
     expect(
-      JSON.parse((await trib(['call', seed, 'ping', '--only-replicas', '--json'])).stdout).replies,
+      JSON.parse((await trib(['call', live.seed, 'ping', '--only-replicas', '--json'])).stdout).replies,
     ).toBeUndefined();
     live.nodes[1]?.pause();
     const before = performance.now();
-    const called = await trib(['call', '--timeout', '1500', seed, 'set', '{x}', '1', '--events']);
+    const called = await trib(['call', '--timeout', '1500', live.seed, 'set', '{x}', '1', '--events']);
     const tookMs = performance.now() - before;
     const events = called.stdout
       .trim()

@@ -3,7 +3,7 @@ import { nodeById, replicasOf } from '../../../src/cluster/topology.ts';
 import { startTraffic } from '../../helpers/clients/traffic.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost, expectUndisturbed } from '../../helpers/data/intact.ts';
-import { expectDone, trib } from '../../helpers/programs/run.ts';
+import { cleanly, expectDone, trib } from '../../helpers/programs/run.ts';
 import { startCluster } from '../../helpers/servers/clusters.ts';
 import { countCopies } from '../../helpers/servers/copies.ts';
 import { allEngines, describeOn, describeOnRedis7, runsSlowTests } from '../../helpers/servers/engines.ts';
@@ -29,8 +29,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     await until(() => traffic.writes > 100, 'traffic');
     const words = ['replace-node', seed, live.addresses[0] ?? '', live.addresses[6] ?? ''];
     let copies = await countCopies(live);
-    const replaced = await trib([...words, '--yes', '--json']);
-    expect([replaced.code, replaced.stderr]).toEqual([0, '']);
+    const replaced = await cleanly(trib([...words, '--yes', '--json']));
     expect(JSON.parse(replaced.stdout)).toMatchObject({
       ok: true,
       operation: 'replace-node',
@@ -50,8 +49,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
     const index = [0, 1, 2, 3, 4, 5, 6, 7].find((at) => live.idOf(at) === follower?.id) ?? -1;
     const again = ['replace-node', seed, live.idOf(index), live.addresses[7] ?? '', '--yes'];
     copies = await countCopies(live);
-    const second = await trib(again);
-    expect([second.code, second.stderr]).toEqual([0, '']);
+    const second = await cleanly(trib(again));
     expect(second.stdout).toContain('[OK] The node was replaced.');
     await copies.expect(1, second.stdout);
     const now = await live.topology(1);
@@ -119,8 +117,7 @@ describeOnRedis7('trib replace-node and drain', (redis7) => {
       ];
       expect((await trib(moved)).code).toBe(0);
       const copies = await countCopies(live);
-      const drained = await trib(['drain', seed, live.idOf(3)], { input: 'yes\n' });
-      expect([drained.code, drained.stderr]).toEqual([0, '']);
+      const drained = await cleanly(trib(['drain', seed, live.idOf(3)], { input: 'yes\n' }));
       await copies.expect(1, drained.stdout);
       const text = live.normalise(drained.stdout);
       expect(text).toContain('>>> Set cluster-allow-replica-migration of 127.0.0.1:7004 to no temporarily');

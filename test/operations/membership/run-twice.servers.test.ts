@@ -1,8 +1,5 @@
-/** Command lines of start-up scripts, on the clusters that they meet at a later start. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
-import { replicasOf, slotHolders } from '../../../src/cluster/topology.ts';
+import { replicasOf } from '../../../src/cluster/topology.ts';
 import { inspectDataset, loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import {
   callOwner,
@@ -13,7 +10,7 @@ import {
 } from '../../helpers/servers/clusters.ts';
 import { describeOn, describeSimulated } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
-import { expectRefusal, expectUnchanged, succeed } from './run-twice.shared.ts';
+import { expectRefusal, expectUnchanged, replicaCounts, succeed, topologyFile } from './run-twice.shared.ts';
 
 let live: LiveCluster;
 afterEach(() => live?.stop());
@@ -27,17 +24,6 @@ const fill = (): Promise<void> => loadDataset(live.ports[0] ?? 0, keys);
 
 async function expectAllKeys(): Promise<void> {
   expect(await inspectDataset(live.ports[1] ?? 0, keys)).toMatchObject({ lost: 0, wrong: 0 });
-}
-
-async function replicaCounts(): Promise<number[]> {
-  const topology = await live.topology();
-  return slotHolders(topology).map(({ id }) => replicasOf(topology, id).length);
-}
-
-function topologyFile(replicas: number): string {
-  const file = join(live.dir, 'cluster.yaml');
-  writeFileSync(file, JSON.stringify({ replicas, nodes: live.addresses }));
-  return file;
 }
 
 describeSimulated('at a later start', (redis7) => {
@@ -85,7 +71,7 @@ describeSimulated('at a later start', (redis7) => {
     await succeed(/trib (add-node .*--if-not-exists)/.exec(advice)?.[1] ?? '');
     await succeed(/trib (del-node .*)/.exec(byId)?.[1] ?? '');
     await expectUnchanged(createLine());
-    expect(await replicaCounts()).toEqual([1, 1, 1]);
+    expect(await replicaCounts(live)).toEqual([1, 1, 1]);
     await expectAllKeys();
   });
 
@@ -113,7 +99,7 @@ describeSimulated('at a later start', (redis7) => {
       'no replicas',
     );
     expect(await succeed(createLine())).toContain('Finishing');
-    expect(await replicaCounts()).toEqual([1, 1, 1]);
+    expect(await replicaCounts(live)).toEqual([1, 1, 1]);
     await expectAllKeys();
     await live.call(0, 'CLUSTER', 'DELSLOTS', 0);
     await expectRefusal(`${createLine()} --join-timeout 200ms`, 6, 'trib fix');
@@ -129,10 +115,10 @@ describeSimulated('at a later start', (redis7) => {
       ],
     });
     await live.call(1, 'CLUSTER', 'ADDSLOTSRANGE', 5461, 10922);
-    const line = `create ${topologyFile(1)} -y --if-not-exists`;
+    const line = `create ${topologyFile(live, 1)} -y --if-not-exists`;
     await succeed(line);
     for (const key of 'abc') expect(await callOwner(live, 'SET', key, '1')).toBe('OK');
-    await succeed(`diff ${topologyFile(1)}`);
+    await succeed(`diff ${topologyFile(live, 1)}`);
     await expectUnchanged(line);
   });
 
@@ -143,7 +129,7 @@ describeSimulated('at a later start', (redis7) => {
     for (const index of [0, 1, 2, 3]) await live.call(index, 'FUNCTION', 'LOAD', library);
     await succeed(`add-node ${at(3)} ${at(0)} --if-not-exists`);
     await succeed(`add-node ${at(3)} ${at(0)} --replica --if-not-exists`);
-    expect((await replicaCounts()).sort()).toEqual([0, 0, 1]);
+    expect((await replicaCounts(live)).sort()).toEqual([0, 0, 1]);
     await succeed(`wait ${at(0)} --for replicas --for converged`);
     for (const index of [0, 1, 2]) await live.call(index, 'CLUSTER', 'FORGET', live.idOf(3));
     await succeed(`del-node ${at(0)} ${at(3)} --if-exists`);

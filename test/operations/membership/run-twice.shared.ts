@@ -1,6 +1,11 @@
 /** What the tests of run-twice.*test.ts share. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'vitest';
+import { replicasOf, slotHolders } from '../../../src/cluster/topology.ts';
 import { type Ran, trib } from '../../helpers/programs/run.ts';
+import type { LiveCluster } from '../../helpers/servers/clusters.ts';
 
 const run = (line: string): Promise<Ran> => trib(line.split(' '));
 
@@ -18,4 +23,15 @@ export async function expectRefusal(line: string, code: number, text: string): P
   const ran = await run(line);
   expect([ran.code, ran.stderr], line).toEqual([code, expect.stringContaining(text)]);
   return ran.stderr;
+}
+
+export async function replicaCounts(live: LiveCluster): Promise<number[]> {
+  const topology = await live.topology();
+  return slotHolders(topology).map(({ id }) => replicasOf(topology, id).length);
+}
+
+export function topologyFile(live: LiveCluster, replicas: number): string {
+  const file = join(live.dir, 'cluster.yaml');
+  writeFileSync(file, JSON.stringify({ replicas, nodes: live.addresses }));
+  return file;
 }

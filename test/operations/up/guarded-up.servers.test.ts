@@ -7,7 +7,7 @@ import { systemRandom } from '../../../src/core/random.ts';
 import { engines } from '../../../src/local/engine.ts';
 import { makeTlsFiles, tlsFilesOf } from '../../../src/local/tls.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
-import { redisCli, trib } from '../../helpers/programs/run.ts';
+import { cleanly, redisCli, trib } from '../../helpers/programs/run.ts';
 import { describeOn, runsSlowTests } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
 import { dir, parent, useSetUp } from './folder.shared.ts';
@@ -96,8 +96,7 @@ describeOn(engines, (engine) => {
     expect((await redisCli([...cli, '--user', 'bob', 'set', 'key', 'value'], { env })).stdout).toBe('OK\n');
     expect((await redisCli([...cli, 'ping'], { env })).stderr).toContain('WRONGPASS');
     expect((await redisCli(['-p', String(port), 'ping'])).stdout).not.toContain('PONG');
-    const checked = await trib(['check', `127.0.0.1:${port}`, '--user', 'bob', ...tls], { env });
-    expect([checked.code, checked.stderr]).toEqual([0, '']);
+    await cleanly(trib(['check', `127.0.0.1:${port}`, '--user', 'bob', ...tls], { env }));
     // trib status finds the certificates and the user.
     expect((await trib(['status', '--dir', dir], { env })).code).toBe(0);
 
@@ -125,8 +124,7 @@ describeOn(engines, (engine) => {
       const { cacert, cert, key } = tlsFilesOf(parent, 'made');
       const files = ['--tls', '--cacert', 'tls/ca.crt', '--cert', 'tls/node.crt', '--key', 'tls/node.key'];
       const words = ['up', '--port', '0', '--dir', dir, '--detach', '--keep', '--replicas', '0', ...flags];
-      const ran = await trib([...words, ...files], { cwd: parent });
-      expect([ran.code, ran.stderr]).toEqual([0, '']);
+      const ran = await cleanly(trib([...words, ...files], { cwd: parent }));
       expect(ran.stdout).toMatch(new RegExp(`redis-cli -c -p \\d+ --tls --cacert ${cacert}\n`));
       await trib(['down', '--dir', dir]);
       const again = await up([]);

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import type { TlsFiles } from '../../../src/local/tls.ts';
-import { trib } from '../../helpers/programs/run.ts';
+import { cleanly, trib } from '../../helpers/programs/run.ts';
 import { dir } from './folder.shared.ts';
 
 export const password = `hunter2 is "secret"`;
@@ -15,10 +15,11 @@ export async function up(
   words: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): Promise<UpData> {
-  const ran = await trib(['up', '--port', '0', '--dir', dir, '--detach', '--json', ...words], {
-    env: environment,
-  });
-  expect([ran.code, ran.stderr]).toEqual([0, '']);
+  const ran = await cleanly(
+    trib(['up', '--port', '0', '--dir', dir, '--detach', '--json', ...words], {
+      env: environment,
+    }),
+  );
   expect(ran.stdout).not.toContain('hunter2');
   return JSON.parse(ran.stdout) as UpData;
 }

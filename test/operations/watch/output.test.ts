@@ -12,17 +12,15 @@ const password = 'open-sesame';
 
 describe('trib watch without a terminal', () => {
   let live: LiveCluster;
-  let first: string;
   beforeAll(async () => {
     live = await startCluster(6, { replicas: 1, engine: 'bundled', password });
-    first = live.addresses[0] ?? '';
   });
   afterAll(() => live?.stop());
   const env = { REDISCLI_AUTH: password };
 
   it('prints the view once', async () => {
     for (const words of [[], ['--once']]) {
-      const { code, stdout, stderr } = await trib(['watch', first, ...words], { env });
+      const { code, stdout, stderr } = await trib(['watch', live.seed, ...words], { env });
       expect([code, stderr]).toEqual([0, '']);
       expect(stdout).toMatch(/^ok {2}6 nodes {2}3 masters {2}0 keys/);
       expect(stdout.match(/ {2}(?:master|replica) .* ok$/gm)).toHaveLength(6);
@@ -32,7 +30,7 @@ describe('trib watch without a terminal', () => {
 
   it('--json prints one line for each interval, with the documented fields', async () => {
     const { code, lines } = await watchUntil(
-      [first, '--json', '--interval', '0.5'],
+      [live.seed, '--json', '--interval', '0.5'],
       ({ length }) => length === 3,
       { env },
     );
@@ -68,15 +66,15 @@ describe('trib watch without a terminal', () => {
   });
 
   it('exits with the same codes as other commands', async () => {
-    expect((await trib(['watch', first])).code).toBe(4);
+    expect((await trib(['watch', live.seed])).code).toBe(4);
     expect((await trib(['watch'])).code).toBe(2);
-    expect((await trib(['watch', first, '--interval', '0'])).code).toBe(2);
+    expect((await trib(['watch', live.seed, '--interval', '0'])).code).toBe(2);
   });
 
   it('--events prints failovers', async () => {
-    expect((await trib(['wait', first, '--for', 'ok,converged,replicas'], { env })).code).toBe(0);
+    expect((await trib(['wait', live.seed, '--for', 'ok,converged,replicas'], { env })).code).toBe(0);
     const watching = watchUntil(
-      [first, '--events'],
+      [live.seed, '--events'],
       (lines) => lines.some((line) => line.includes('promoted')),
       { env },
     );
@@ -86,7 +84,7 @@ describe('trib watch without a terminal', () => {
     expect(events[0]).toMatchObject({ v: 1, type: 'silent', nodes: [live.idOf(0)] });
     const promoted = events.find(({ type }) => type === 'promoted');
     expect(promoted.nodes[1]).toBe(live.idOf(0));
-    expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${first}\\.$`));
+    expect(promoted.message).toMatch(new RegExp(`^\\S+ took over from ${live.seed}\\.$`));
   });
 });
 

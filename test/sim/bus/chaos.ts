@@ -4,6 +4,7 @@
  * operators fail over. The witness checks every message. At the end, without failures, all nodes must converge.
  */
 
+import { messageOf } from '../../../src/core/errors.ts';
 import { nodesText } from '../../../src/node/cluster/bus/describe.ts';
 import { type FailoverKind, failover } from '../../../src/node/cluster/bus/manual-failover.ts';
 import { setStable } from '../../../src/node/cluster/bus/operator.ts';
@@ -37,9 +38,7 @@ export function runChaos(seed: number, options: ChaosOptions = {}): ChaosReport 
   try {
     return new Chaos(seed, options).run();
   } catch (error) {
-    throw new Error(`seed ${seed}: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
   }
 }
 

@@ -5,6 +5,7 @@
  * failures, all must agree on one master of each group.
  */
 
+import { messageOf } from '../../../src/core/errors.ts';
 import type { Master } from '../../../src/node/sentinel/machine/instances.ts';
 import { calmNetwork } from '../machines.ts';
 import { awfulNetwork, roughNetwork } from './network.ts';
@@ -42,9 +43,7 @@ export function runChaos(seed: number, options: ChaosOptions = {}): ChaosReport 
     return chaos.run();
   } catch (error) {
     for (const event of chaos.events) options.log?.(event);
-    throw new Error(`seed ${seed}: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
   }
 }
 

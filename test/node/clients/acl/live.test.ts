@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { NodeStartError, type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
@@ -14,14 +14,12 @@ describe('ACL users of a running node', () => {
   let dir: string;
   let node: RunningNode | undefined;
   let log: string[];
-  const clients: TextSocket[] = [];
 
   beforeEach(() => {
     dir = tempDir();
     log = [];
   });
   afterEach(async () => {
-    for (const client of clients.splice(0)) client.close();
     await node?.close();
     node = undefined;
   });
@@ -38,7 +36,7 @@ describe('ACL users of a running node', () => {
   };
   const open = async (): Promise<TextSocket> => {
     const client = await TextSocket.open(node?.port ?? 0);
-    clients.push(client);
+    onTestFinished(() => client.close());
     return client;
   };
   const users = (): string[] => node?.parts.acl.lines() ?? [];

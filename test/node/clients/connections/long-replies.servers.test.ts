@@ -1,13 +1,13 @@
 /** Reads whole collections from a nearly full node whose heap is twice its maxmemory, and compares with redis-server. */
+
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { freePorts } from '../../../../src/core/ports.ts';
-import { systemRandom } from '../../../../src/core/random.ts';
 import { request } from '../../../../src/protocol/resp/encode.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
+import { freePort } from '../../../helpers/servers/servers.ts';
 import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const MAXMEMORY_MB = 32;
@@ -94,7 +94,7 @@ describe('long replies with a heap of twice maxmemory', needs('redis-server'), (
   it.each(Object.entries(cases))('%s', { timeout: 120_000 }, async (_, { fill, ordered, unordered = [] }) => {
     const redis = await startStandalone('redis-server');
     onTestFinished(() => redis.stop());
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const argv = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
     const heap = `--max-old-space-size=${2 * MAXMEMORY_MB}`;
     const node = runNode([...argv, '--maxmemory', `${MAXMEMORY_MB}mb`], '', [heap]);

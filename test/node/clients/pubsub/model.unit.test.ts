@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Client } from '../../../../src/node/clients/client.ts';
-import type { SubscriptionKind } from '../../../../src/node/clients/pubsub/pubsub.ts';
-import { PubSub } from '../../../../src/node/clients/pubsub/pubsub.ts';
+import { PubSub, type SubscriptionKind } from '../../../../src/node/clients/pubsub/pubsub.ts';
 import { keySlot } from '../../../../src/protocol/slots/key-slot.ts';
 import { globMatches } from '../../../../src/protocol/text/glob.ts';
 

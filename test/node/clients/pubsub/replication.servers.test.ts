@@ -4,57 +4,46 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
-import { needs } from '../../../helpers/servers/engines.ts';
+import { needs, pairsWithBundled } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { type Standalone, startStandalone } from '../../../helpers/servers/standalone.ts';
+import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 describe('Pub/Sub and replication', needs('redis-server'), () => {
-  it.each([
-    ['bundled', 'redis-server'],
-    ['redis-server', 'bundled'],
-    ['bundled', 'bundled'],
-  ] as const)('from %s to %s', async (masterEngine, replicaEngine) => {
-    const servers: Standalone[] = [];
-    try {
-      const master = await startStandalone(masterEngine, [
-        '--appendonly',
-        'yes',
-        '--repl-diskless-sync-delay',
-        '0',
-      ]);
-      servers.push(master);
-      const replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
-      servers.push(replica);
-      await until(async () => (await replica.info('master_link_status')) === 'up', 'the link to be up');
-      using subscriber = await Subscriber.open(replica.port);
-      await subscriber.take('ssubscribe', 'SUBSCRIBE a last', 'SSUBSCRIBE a');
-      subscriber.received = '';
-      const { client } = master;
-      expect(await client.call('PUBLISH', 'a', 'alone')).toBe(0);
-      await client.pipeline([
-        ['SELECT', 2],
-        ['MULTI'],
-        ['SET', 'k', 'v'],
-        ['PUBLISH', 'a', 'in a transaction'],
-        ['SPUBLISH', 'a', 'of a shard'],
-        ['EXEC'],
-        ['EVAL', "redis.call('publish', 'a', 'from a script')", 0],
-        ['EVAL', "redis.set_repl(redis.REPL_AOF); redis.call('publish', 'a', 'kept back')", 0],
-        ['PUBLISH', 'last', 'end'],
-      ]);
-      const output = await subscriber.take('end\r\n');
-      const texts = [...output.matchAll(/message\r\n\$\d+\r\n\w+\r\n\$\d+\r\n(.*)\r\n/g)].map(
-        ([, text]) => text,
-      );
-      expect(texts).toEqual(['alone', 'in a transaction', 'of a shard', 'from a script', 'end']);
-      // PUBLISH on a replica reaches its own subscribers only.
-      expect(await replica.client.call('PUBLISH', 'a', 'x')).toBe(1);
-      const dir = join(String(((await client.call('CONFIG', 'GET', 'dir')) as Buffer[])[1]), 'appendonlydir');
-      const kept = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'latin1'));
-      expect(kept.join('')).toMatch(/SET\r\n\$1\r\nk/);
-      expect(kept.join('').toLowerCase()).not.toContain('publish');
-    } finally {
-      for (const server of servers.reverse()) await server.stop();
-    }
+  it.each(pairsWithBundled)('from %s to %s', async (masterEngine, replicaEngine) => {
+    await using master = await startStandalone(masterEngine, [
+      '--appendonly',
+      'yes',
+      '--repl-diskless-sync-delay',
+      '0',
+    ]);
+    await using replica = await startStandalone(replicaEngine, ['--replicaof', `127.0.0.1 ${master.port}`]);
+    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link to be up');
+    using subscriber = await Subscriber.open(replica.port);
+    await subscriber.take('ssubscribe', 'SUBSCRIBE a last', 'SSUBSCRIBE a');
+    subscriber.received = '';
+    const { client } = master;
+    expect(await client.call('PUBLISH', 'a', 'alone')).toBe(0);
+    await client.pipeline([
+      ['SELECT', 2],
+      ['MULTI'],
+      ['SET', 'k', 'v'],
+      ['PUBLISH', 'a', 'in a transaction'],
+      ['SPUBLISH', 'a', 'of a shard'],
+      ['EXEC'],
+      ['EVAL', "redis.call('publish', 'a', 'from a script')", 0],
+      ['EVAL', "redis.set_repl(redis.REPL_AOF); redis.call('publish', 'a', 'kept back')", 0],
+      ['PUBLISH', 'last', 'end'],
+    ]);
+    const output = await subscriber.take('end\r\n');
+    const texts = [...output.matchAll(/message\r\n\$\d+\r\n\w+\r\n\$\d+\r\n(.*)\r\n/g)].map(
+      ([, text]) => text,
+    );
+    expect(texts).toEqual(['alone', 'in a transaction', 'of a shard', 'from a script', 'end']);
+    // PUBLISH on a replica reaches its own subscribers only.
+    expect(await replica.client.call('PUBLISH', 'a', 'x')).toBe(1);
+    const dir = join(String(((await client.call('CONFIG', 'GET', 'dir')) as Buffer[])[1]), 'appendonlydir');
+    const kept = readdirSync(dir).map((name) => readFileSync(join(dir, name), 'latin1'));
+    expect(kept.join('')).toMatch(/SET\r\n\$1\r\nk/);
+    expect(kept.join('').toLowerCase()).not.toContain('publish');
   });
 });

@@ -6,13 +6,11 @@ import { connect, type TLSSocket } from 'node:tls';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { freePorts } from '../../../../src/core/ports.ts';
-import { systemRandom } from '../../../../src/core/random.ts';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { RawConnection, type RawTls } from '../../../helpers/clients/raw-connection.ts';
 import { Authority } from '../../../helpers/servers/certificates.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { until } from '../../../helpers/servers/servers.ts';
+import { freePort, until } from '../../../helpers/servers/servers.ts';
 import { startStandalone } from '../../../helpers/servers/standalone.ts';
 
 const REFUSED = 'Unable to update TLS configuration. Check server logs.';
@@ -49,7 +47,7 @@ describe('TLS for clients', () => {
     writeFileSync(encryptedKey, createPrivateKey(secure.key).export(pem));
     certLink = join(authority.dir, 'current.crt');
     symlinkSync(identity.cert, certLink);
-    [port = 0] = await freePorts(1, systemRandom);
+    port = await freePort();
     node = await startNode({
       anyPort: true,
       config: {
@@ -344,7 +342,7 @@ describe('TLS for clients', () => {
   });
 
   it('a node stops during unfinished handshakes', async () => {
-    const [tlsPort = 0] = await freePorts(1, systemRandom);
+    const tlsPort = await freePort();
     const file = (name: string): string => join(authority.dir, name);
     const other = await startNode({
       config: {
@@ -374,7 +372,7 @@ describe('TLS for clients', () => {
       startStandalone('redis-server', directives),
       startStandalone('bundled', [...directives, '--compatibility', 'redis-7.0']),
     ]);
-    const [spare = 0] = await freePorts(1, systemRandom);
+    const spare = await freePort();
     const file = (name: string): string => join(authority.dir, name);
     const scripts = [
       ['tls-replication', 'yes'],

@@ -1,9 +1,12 @@
 /** Atomic slot migrations that do not succeed: the source keeps its slots and keys, and the target deletes its copies. */
 import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import type { ClusterEngine, ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 const KEY_COUNT = 2000;
 const script = "for i = 1, tonumber(ARGV[1]) do redis.call('SET', KEYS[1] .. i, string.rep('x', 5000)) end";
@@ -13,7 +16,7 @@ async function start(
   engines: readonly ClusterEngine[] = ['bundled', 'bundled', 'bundled', 'bundled'],
   directives: readonly string[] = [],
 ): Promise<ClusterMember[]> {
-  const mixed = await startNodes(engines, ['--cluster-node-timeout', '1500', ...directives]);
+  await using mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '1500', ...directives]);
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(1).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the replica');

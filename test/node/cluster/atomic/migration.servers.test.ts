@@ -1,11 +1,12 @@
 /** Atomic slot migration between bundled nodes and Valkey 9, in all directions, while clients write. */
+
 import { expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 import { keyCount, move, seed, startMasters } from './migration.shared.ts';
 
 describeOn(['valkey-9'], (server) => {
@@ -32,7 +33,7 @@ describeOn(['valkey-9'], (server) => {
   });
 
   it('a bundled replica follows the imports and open slots of its master', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', server, 'bundled', 'bundled'],
       ['--cluster-node-timeout', '3000', '--appendonly', 'no'],
     );

@@ -1,15 +1,15 @@
 /** What the tests of migration.*test.ts share. */
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import type { TestEngine } from '../../../helpers/servers/engines.ts';
-import type { ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 export const seed = 20_261_220;
 export const keyCount = 600;
 
 export async function startMasters(engines: readonly TestEngine[]): Promise<MixedCluster> {
-  const mixed = await startNodes(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
+  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   return mixed;
 }

@@ -1,11 +1,12 @@
 /** Atomic slot migration between bundled nodes and Valkey 9, in all directions, while clients write. */
+
 import { describe, expect, it } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 import { keyCount, latest, move, seed, startMasters } from './migration.shared.ts';
 
 describe('atomic slot migration', () => {
@@ -32,7 +33,7 @@ describe('atomic slot migration', () => {
 
 describe('atomic slot migration to a target that does not read', () => {
   it('ends when the source has buffered too much', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', 'bundled-process'],
       ['--client-output-buffer-limit', 'replica 1mb 0 0', '--repl-backlog-size', '1mb'],
     );

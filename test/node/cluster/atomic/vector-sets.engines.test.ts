@@ -1,18 +1,17 @@
 /** Atomic migration of slots with vector sets. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
-import type { TestEngine } from '../../../helpers/servers/engines.ts';
-import { describeOn } from '../../../helpers/servers/engines.ts';
-import type { ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 const slot = 100;
 const key = `{${slotTags()[slot]}}vectors`;
 
 /** Adds a vector set to the first node and moves its slot to the second one. Returns the final state. */
 async function move(engines: readonly TestEngine[]): Promise<{ nodes: ClusterMember[]; state: string }> {
-  const mixed = await startNodes(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
+  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '3000', '--appendonly', 'no']);
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   const [source, target] = [mixed.member(0), mixed.member(1)];
   for (let n = 0; n < 50; n++)

@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
-import { startNodes } from '../start.ts';
 
 const KEY_COUNT = 100;
 /** Makes a full synchronisation of the first shard take 10 s. */
@@ -14,7 +14,7 @@ const LONG_HISTORY = 3000;
 simulated();
 
 it('does not promote a replica during its first synchronisation, although its offset was higher', async () => {
-  const mixed = await startNodes(
+  await using mixed = await MixedCluster.start(
     ['bundled', 'bundled', 'bundled', 'bundled', 'bundled'],
     ['--cluster-node-timeout', '1500', '--cluster-replica-validity-factor', '0'],
   );

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
-import { startNodes } from '../start.ts';
 
 simulated();
 
@@ -11,7 +11,10 @@ it.each([
 ] as const)(
   'Without replica migration, a master that loses its last slot stays a master and logs it (%s)',
   async (_, told) => {
-    const cluster = await startNodes(['bundled', 'bundled'], ['--cluster-allow-replica-migration', 'no']);
+    await using cluster = await MixedCluster.start(
+      ['bundled', 'bundled'],
+      ['--cluster-allow-replica-migration', 'no'],
+    );
     const [emptied, target] = [cluster.member(0), cluster.member(1)];
     await emptied.text('CLUSTER', 'ADDSLOTS', 0);
     await target.text('CLUSTER', 'ADDSLOTSRANGE', 1, 16_383);

@@ -1,13 +1,16 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { startTraffic } from '../../../helpers/clients/traffic.ts';
 import { loadAllTypesIntoCluster } from '../../../helpers/data/all-types.ts';
 import { compareCopies, copiesOn } from '../../../helpers/data/copies.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import type { ClusterEngine, ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
 import { currentWorld } from '../../../sim/world/world.ts';
-import { startNodes } from '../start.ts';
 
 const NODE_TIMEOUT_MS = 1500;
 const VOTE_PAUSE_MS = 2 * NODE_TIMEOUT_MS + 500;
@@ -50,10 +53,11 @@ async function handOver(from: ClusterMember, to: ClusterMember): Promise<void> {
 
 /** Starts three masters, and a replica of the first. */
 async function startShards([master, replica, third]: Engines): Promise<MixedCluster> {
-  const mixed = await startNodes(
+  const mixed = await MixedCluster.start(
     [master, 'bundled', third, replica],
     ['--cluster-node-timeout', String(NODE_TIMEOUT_MS), '--appendonly', 'no'],
   );
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(0).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the link');

@@ -1,12 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 describe('failures of nodes among redis-servers', needs('redis-server'), () => {
   it('the bundled node votes for a redis-server replica and accepts its promotion', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', 'bundled', 'redis-server', 'redis-server', 'redis-server'],
       ['--cluster-node-timeout', '1000', '--repl-ping-replica-period', '1'],
     );
@@ -50,7 +49,7 @@ describe('failures of nodes among redis-servers', needs('redis-server'), () => {
   });
 
   it('the bundled node and redis-server detect failure and recovery of each other', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       ['--cluster-node-timeout', '1000'],
     );

@@ -1,14 +1,15 @@
 /** SETSLOT reaches the replicas, so that open slots survive a failover. */
-import { expect, it } from 'vitest';
+
+import { expect, it, onTestFinished } from 'vitest';
 import { startCluster } from '../../../../src/testing/index.ts';
-import type { TestEngine } from '../../../helpers/servers/engines.ts';
-import { describeOn } from '../../../helpers/servers/engines.ts';
+import { describeOn, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { simulated } from '../../../sim/world/vitest.ts';
-import { startNodes } from '../start.ts';
 
 async function followsAsNewReplica(ofMaster: TestEngine, ofReplica: TestEngine): Promise<void> {
-  const mixed = await startNodes([ofMaster, 'bundled', 'bundled', ofReplica]);
+  const mixed = await MixedCluster.start([ofMaster, 'bundled', 'bundled', ofReplica]);
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   const [master, replica] = [mixed.member(0), mixed.member(3)];
   const id = await mixed.member(1).id();
@@ -23,7 +24,7 @@ simulated();
 
 describeOn(['bundled'], () => {
   it('a promoted replica continues with the open slots of its master', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', 'bundled', 'bundled', 'bundled'],
       ['--cluster-node-timeout', '1500'],
     );

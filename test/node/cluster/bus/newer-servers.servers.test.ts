@@ -2,9 +2,8 @@
 import { expect, it } from 'vitest';
 import { Subscriber } from '../../../helpers/clients/subscriber.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import type { ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, MixedCluster } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 const shardOf = (member: ClusterMember): Promise<string> => member.text('CLUSTER', 'MYSHARDID');
 
@@ -20,7 +19,7 @@ async function failOver(from: ClusterMember, to: ClusterMember): Promise<void> {
 
 describeOn(['redis-8', 'valkey-8', 'valkey-9'], (server) => {
   it('share shard ids, PUBLISH and forgotten nodes, and fail over both ways', async () => {
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', server, 'bundled', server, 'bundled'],
       ['--cluster-node-timeout', '1500', '--cluster-announce-human-nodename', 'named'],
     );

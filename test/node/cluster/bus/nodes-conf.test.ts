@@ -17,8 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startIdOf } from '../../../../src/core/platform.ts';
-import { freePorts } from '../../../../src/core/ports.ts';
-import { seededRandom, systemRandom } from '../../../../src/core/random.ts';
+import { seededRandom } from '../../../../src/core/random.ts';
 import { type ConfDisk, ConfFile, ConfFileError } from '../../../../src/node/cluster/bus/conf-file.ts';
 import { nodesText } from '../../../../src/node/cluster/bus/describe.ts';
 import { formatNodesConf, parseNodesConf } from '../../../../src/node/cluster/bus/nodes-conf.ts';
@@ -26,6 +25,7 @@ import { startNode } from '../../../../src/node/node.ts';
 import { NodesTextError } from '../../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
+import { freePort } from '../../../helpers/servers/servers.ts';
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(40)) as [
   string,
@@ -195,7 +195,7 @@ describe('a node that cannot save nodes.conf', () => {
   it('logs the error and exits', async () => {
     const own = join(dir, 'node');
     mkdirSync(own);
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const log: string[] = [];
     const node = await startNode({
       argv: ['--port', String(port), '--cluster-enabled', 'yes', '--dir', own, '--bind', '127.0.0.1'],
@@ -213,7 +213,7 @@ describe('a node that cannot save nodes.conf', () => {
 
 describe('a node killed while it saves nodes.conf', () => {
   it('restarts with all acknowledged slots', async () => {
-    const [port = 0] = await freePorts(1, systemRandom);
+    const port = await freePort();
     const seed = 20_260_917;
     const random = seededRandom(seed);
     const argv = ['--port', String(port), '--cluster-enabled', 'yes', '--dir', dir, '--bind', '127.0.0.1'];

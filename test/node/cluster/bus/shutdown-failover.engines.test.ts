@@ -1,17 +1,21 @@
 /** SHUTDOWN FAILOVER: a replica takes over from a master that stops, long before the node timeout. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import { describeOn } from '../../../helpers/servers/engines.ts';
-import type { ClusterEngine, ClusterMember } from '../../../helpers/servers/mixed-cluster.ts';
+import {
+  type ClusterEngine,
+  type ClusterMember,
+  MixedCluster,
+} from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 /** Starts three masters, and a replica of the first one. */
 async function start(master: ClusterEngine, replica: ClusterEngine): Promise<readonly ClusterMember[]> {
-  const mixed = await startNodes(
+  const mixed = await MixedCluster.start(
     [master, 'bundled', 'bundled', replica],
     ['--cluster-node-timeout', '60000'],
   );
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(0).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the link');

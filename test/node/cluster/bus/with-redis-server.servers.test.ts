@@ -3,15 +3,17 @@ import { freePorts } from '../../../../src/core/ports.ts';
 import { systemRandom } from '../../../../src/core/random.ts';
 import { redisCli } from '../../../helpers/programs/run.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
-import { type ClusterMember, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
+import { type ClusterMember, MixedCluster, slotsText } from '../../../helpers/servers/mixed-cluster.ts';
 import { until } from '../../../helpers/servers/servers.ts';
-import { startNodes } from '../start.ts';
 
 const soonTimeout = ['--cluster-node-timeout', '2000'];
 
 describe('the cluster bus with redis-server', needs('redis-server'), () => {
   it('forms a cluster that passes redis-cli --cluster check', async () => {
-    const mixed = await startNodes(['bundled', 'redis-server', 'bundled', 'redis-server'], soonTimeout);
+    await using mixed = await MixedCluster.start(
+      ['bundled', 'redis-server', 'bundled', 'redis-server'],
+      soonTimeout,
+    );
     const [ours, theirs, oursToo, theirsToo] = mixed.members as [
       ClusterMember,
       ClusterMember,
@@ -35,7 +37,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
   });
 
   it('moves slots to and from redis-server', async () => {
-    const mixed = await startNodes(['bundled', 'redis-server', 'redis-server'], soonTimeout);
+    await using mixed = await MixedCluster.start(['bundled', 'redis-server', 'redis-server'], soonTimeout);
     const [ours, theirs] = [mixed.member(0), mixed.member(1)];
     await mixed.join(0, 1);
     for (const [source, target, slot] of [
@@ -65,7 +67,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
 
   it('replicates in both directions', async () => {
     // Replicas are listed once their offset is not 0, that is, after the master's first PING.
-    const mixed = await startNodes(
+    await using mixed = await MixedCluster.start(
       ['bundled', 'redis-server', 'bundled', 'redis-server'],
       [...soonTimeout, '--repl-ping-replica-period', '1'],
     );
@@ -105,7 +107,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
   });
 
   it('exchanges hostnames', async () => {
-    const mixed = await startNodes(['bundled', 'redis-server', 'bundled'], (index) => [
+    await using mixed = await MixedCluster.start(['bundled', 'redis-server', 'bundled'], (index) => [
       ...soonTimeout,
       ...(index < 2 ? ['--cluster-announce-hostname', `host-${index}.example`] : []),
     ]);
@@ -124,7 +126,7 @@ describe('the cluster bus with redis-server', needs('redis-server'), () => {
 
   it('supports cluster-announce-port and cluster-port', async () => {
     const [announced = 0, bus = 0] = await freePorts(2, systemRandom);
-    const mixed = await startNodes(['bundled', 'redis-server'], (index) =>
+    await using mixed = await MixedCluster.start(['bundled', 'redis-server'], (index) =>
       index === 0 ? ['--cluster-announce-port', String(announced), '--cluster-port', String(bus)] : [],
     );
     const [ours, theirs] = [mixed.member(0), mixed.member(1)];

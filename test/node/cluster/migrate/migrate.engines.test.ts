@@ -1,17 +1,11 @@
 /** MIGRATE between a bundled node and redis-server, and to targets that fail. */
 
 import { describe, expect, it } from 'vitest';
-import { inTier, needs, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { inTier, needs, pairsWithBundled } from '../../../helpers/servers/engines.ts';
 import { contentsOf, differences, startForTest } from '../../../helpers/servers/standalone.ts';
 import { messageOf } from './migrate.shared.ts';
 
-const pairs: readonly (readonly [TestEngine, TestEngine])[] = [
-  ['bundled', 'redis-server'],
-  ['redis-server', 'bundled'],
-  ['bundled', 'bundled'],
-];
-
-describe.each(inTier(pairs))('MIGRATE from %s to %s', (sourceEngine, targetEngine) => {
+describe.each(inTier(pairsWithBundled))('MIGRATE from %s to %s', (sourceEngine, targetEngine) => {
   it('moves binary keys with their TTL', needs(sourceEngine, targetEngine), async () => {
     const [source, target] = [await startForTest(sourceEngine), await startForTest(targetEngine)];
     const { client } = source;

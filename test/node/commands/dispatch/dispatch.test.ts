@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type RunningNode, startNode } from '../../../../src/node/node.ts';
 import { bulk, request } from '../../../../src/protocol/resp/encode.ts';
 import { TextSocket } from '../../../helpers/clients/text-socket.ts';
@@ -10,10 +10,9 @@ const QUEUED = '+QUEUED\r\n';
 describe('Dispatcher', () => {
   let node: RunningNode;
   let log: string[];
-  const clients: TextSocket[] = [];
   const open = async (): Promise<TextSocket> => {
     const client = await TextSocket.open(node.port);
-    clients.push(client);
+    onTestFinished(() => client.close());
     return client;
   };
   /** The writes that replicas receive, in order. */
@@ -29,10 +28,7 @@ describe('Dispatcher', () => {
     });
     node.parts.propagation.subscribe((dbIndex, argv) => stream.push([String(dbIndex), ...argv]));
   });
-  afterEach(async () => {
-    for (const client of clients.splice(0)) client.close();
-    await node.close();
-  });
+  afterEach(() => node.close());
 
   describe('held keys', () => {
     it('delay only the commands that use them, in order', async () => {

@@ -8,6 +8,7 @@ import { seededRandom } from '../../../../src/core/random.ts';
 import { type Command, usePair } from '../../../helpers/compat/compat.ts';
 import { needs } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
+import { replicate } from '../../../helpers/servers/standalone.ts';
 import { commandsOf, seed, start, told, write } from './replication-and-persistence.shared.ts';
 
 describe.each([
@@ -18,8 +19,7 @@ describe.each([
     const random = seededRandom(seed);
     const [master, replica] = [await start(masterEngine), await start(replicaEngine)];
     expect(await write(master, commandsOf(random, 600, 1))).toBeGreaterThan(300);
-    await replica.client.text('REPLICAOF', '127.0.0.1', master.port);
-    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    await replicate(replica, master);
     expect(await write(master, commandsOf(random, 1500, 601))).toBeGreaterThan(700);
     await master.client.text('SET', 'mark', 'end');
     await until(

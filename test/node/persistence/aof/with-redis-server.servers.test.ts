@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { RawConnection } from '../../../helpers/clients/raw-connection.ts';
 import { allTypeCommands } from '../../../helpers/data/all-types.ts';
 import { tempDir } from '../../../helpers/data/temp-dirs.ts';
-import { needs, type TestEngine } from '../../../helpers/servers/engines.ts';
+import { needs, pairsWithBundled, type TestEngine } from '../../../helpers/servers/engines.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 import { type Standalone, shutDown, startForTest, startLoaded } from '../../../helpers/servers/standalone.ts';
 
@@ -24,12 +24,6 @@ async function rewritten(server: Standalone): Promise<void> {
   expect(await server.info('aof_last_bgrewrite_status')).toBe('ok');
 }
 
-const engines: readonly (readonly [TestEngine, TestEngine])[] = [
-  ['bundled', 'redis-server'],
-  ['redis-server', 'bundled'],
-  ['bundled', 'bundled'],
-];
-
 describe('append only files shared with redis-server', needs('redis-server'), () => {
   let dir = '';
   beforeEach(() => {
@@ -44,7 +38,7 @@ describe('append only files shared with redis-server', needs('redis-server'), ()
   };
 
   describe.each(['yes', 'no'])('with aof-use-rdb-preamble %s', (preamble) => {
-    it.each(engines)(
+    it.each(pairsWithBundled)(
       'written by %s can be read and continued by %s',
       async (writer, reader) => {
         const one = await start(writer, '--aof-use-rdb-preamble', preamble);

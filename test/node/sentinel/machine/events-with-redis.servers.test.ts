@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { TestEngine } from '../../../helpers/servers/engines.ts';
-import { needs } from '../../../helpers/servers/engines.ts';
+import { needs, type TestEngine } from '../../../helpers/servers/engines.ts';
 import { startGroup } from '../../../helpers/servers/sentinels.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
