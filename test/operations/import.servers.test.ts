@@ -1,5 +1,5 @@
-import { bulk } from '../../src/protocol/resp/encode.ts';
 import { expect, it } from 'vitest';
+import { bulk } from '../../src/protocol/resp/encode.ts';
 import { compareCopies, copiesOn } from '../helpers/data/copies.ts';
 import { scriptedServer } from '../helpers/fakes/scripted-server.ts';
 import { expectDone, redisCli, signalled, trib, wordsToContinue } from '../helpers/programs/run.ts';
@@ -126,4 +126,3 @@ describeSimulated('an import that does not finish', (redis7) => {
     expect(refused.stderr).toContain('The source must reach the masters');
   });
 });
-

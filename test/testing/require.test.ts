@@ -1,23 +1,25 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { beforeAll, expect, it } from 'vitest';
-import { tempDir } from '../helpers/data/temp-dirs.ts';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 
 const run = promisify(execFile);
 const project = resolve(import.meta.dirname, '../..');
-const user = tempDir();
+const user = mkdtempSync(join(tmpdir(), 'trib-user-'));
 
 beforeAll(() => {
   mkdirSync(join(user, 'node_modules'));
   symlinkSync(project, join(user, 'node_modules/trib'));
 });
+afterAll(() => rmSync(user, { recursive: true, force: true }));
 
 const program = `
 async function main() {
-  await using cluster = await startCluster();
+  const cluster = await startCluster();
   console.log(await cluster.masterOf('a').call('EVAL', 'return 42', 0), typeof check);
+  await cluster.stop();
 }
 main();
 `;

@@ -2,8 +2,9 @@
  * Simulates two masters with atomic slot migration, like Valkey 9 (CLUSTER MIGRATESLOTS), to test failures that
  * cannot be provoked on real servers.
  */
-import { bulk } from '../../../src/protocol/resp/encode.ts';
+
 import type { NodeRef } from '../../../src/plan/plan.ts';
+import { bulk } from '../../../src/protocol/resp/encode.ts';
 import { SlotSet } from '../../../src/protocol/slots/slot-set.ts';
 import { formatNodeLine } from '../../../src/protocol/text/nodes.ts';
 import { until } from '../servers/servers.ts';
@@ -205,7 +206,6 @@ export class AtomicPeers {
       .join('\n');
   }
 }
-
 
 function item(value: string | number): string {
   return typeof value === 'number' ? `:${value}\r\n` : bulk(value);
