@@ -11,7 +11,7 @@ import { type Ran, trib } from '../helpers/programs/run.ts';
 import { startTrib } from '../helpers/programs/running-program.ts';
 import { countKeys } from '../helpers/servers/clusters.ts';
 import { describeOn, needs } from '../helpers/servers/engines.ts';
-import { startStandalone } from '../helpers/servers/standalone.ts';
+import { startUndelayed } from '../helpers/servers/standalone.ts';
 import { simulated } from '../sim/world/vitest.ts';
 import { load, moveWords, start } from './busy-masters.shared.ts';
 
@@ -116,7 +116,7 @@ describeOn(['valkey-9', 'redis-8.8'], (engine) => {
 
 it('import, restore, sync and verify give way on busy servers only', needs('redis-server'), async () => {
   const live = await start('redis-server');
-  await using server = await startStandalone('redis-server', ['--repl-diskless-sync-delay', '0']);
+  const server = await startUndelayed('redis-server');
   const keys = 30_000;
   await server.client.call('DEBUG', 'POPULATE', keys, 'key', 100);
   await server.client.call('SAVE');

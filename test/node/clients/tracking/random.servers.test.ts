@@ -109,8 +109,9 @@ class Clients {
   /** Opens connections until one gets this id. */
   async #withId(id: number): Promise<Subscriber> {
     for (;;) {
-      using client = await Subscriber.open(this.#server.port);
+      const client = await Subscriber.open(this.#server.port);
       if ((await client.take('\r\n', 'CLIENT ID')) === `:${id}\r\n`) return client;
+      client.close();
     }
   }
 

@@ -1,5 +1,5 @@
 /** Atomic slot migrations that do not succeed: the source keeps its slots and keys, and the target deletes its copies. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { slotTags } from '../../../helpers/data/slot-tags.ts';
 import {
   type ClusterEngine,
@@ -16,7 +16,8 @@ async function start(
   engines: readonly ClusterEngine[] = ['bundled', 'bundled', 'bundled', 'bundled'],
   directives: readonly string[] = [],
 ): Promise<ClusterMember[]> {
-  await using mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '1500', ...directives]);
+  const mixed = await MixedCluster.start(engines, ['--cluster-node-timeout', '1500', ...directives]);
+  onTestFinished(() => mixed.stop());
   await mixed.join(0, 1, 2);
   await mixed.member(3).text('CLUSTER', 'REPLICATE', await mixed.member(1).id());
   await until(async () => (await mixed.member(3).infoLine('master_link_status')) === 'up', 'the replica');
