@@ -27,13 +27,17 @@ import { parseClients } from '../protocol/text/client-list.ts';
 /** Servers close idle connections after their `timeout`, which is at least a second. */
 const renewEveryMs = 500;
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
-const precedenceMs = 500;
+const precedenceMs = 1000;
+/** A node lists the connection of a run that has ended until it receives its last packet. */
+const lingerMs = 500;
 const pauseMs = 25;
 const replyTimeoutMs = 2000;
 
 interface Rival {
   readonly jobId: string;
   readonly refusal: TribError;
+  /** Only the name of its connection was seen, so it may have ended. */
+  readonly isSilent?: true;
 }
 
 export class Claim {
@@ -77,7 +81,9 @@ export class Claim {
       clock,
       timeoutMs: precedenceMs,
       pauseMs,
-      until: (rivals) => rivals.length === 0 || rivals.some((other) => other.jobId < jobId),
+      until: (rivals, { elapsedMs }) =>
+        rivals.length === 0 ||
+        rivals.some((other) => other.jobId < jobId && (!other.isSilent || elapsedMs >= lingerMs)),
     });
     if (rival !== undefined) throw rival.refusal;
     if (this.#isListed) return true;
@@ -121,7 +127,7 @@ export class Claim {
       if (jobId === undefined || jobId === this.#context.jobId) return [];
       const message = `*** Another trib process (${operation}, from ${address}) is changing ${nameOfRef(node)}.`;
       const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
-      return [{ jobId, refusal: new Conflict(message, { hint }) }];
+      return [{ jobId, refusal: new Conflict(message, { hint }), isSilent: true }];
     });
   }
 
