@@ -34,7 +34,7 @@ export function acceptClaim(
       state.notClaimed.delete(slot);
       continue;
     }
-    // Only the operator closes an importing slot, but its source may have been replaced. A replica may have missed that
+    // Only the operator closes an open slot, but its source may have been replaced. A replica may have missed that
     // command in a full synchronization, and follows the claim, as in Valkey.
     const source = state.importing.get(slot);
     const isReplaced = source !== undefined && source === claimant.formerMaster;
@@ -44,6 +44,7 @@ export function acceptClaim(
     if (owner !== undefined && owner === shardMaster) lostCount++;
     if (isReplaced) state.importing.set(slot, claimant);
     else if (source !== claimant) state.importing.delete(slot);
+    if (myself.isReplica && state.migrating.get(slot) === claimant) state.migrating.delete(slot);
     state.deleteSlot(slot);
     state.addSlot(claimant, slot);
     changed = true;
