@@ -72,7 +72,20 @@ function losingLag(fault: Fault): Fault {
   };
 }
 
+/** The last packets of its host to other nodes are lost, and never sent again. */
+export const powerFailure: Record<string, Fault> = {
+  'a power failure': losingLag(async ({ world, cluster, node }) => {
+    const reconnect = cluster.isolate(node);
+    await world.sleep(20);
+    await node.kill();
+    await world.sleep(2 * cluster.nodeTimeoutMs + 2000);
+    await node.restart();
+    reconnect();
+  }),
+};
+
 export const nodeFaults: Record<string, Fault> = {
+  ...powerFailure,
   'a crash': losingLag(async (moment) => {
     await moment.node.kill();
     await outage(moment);

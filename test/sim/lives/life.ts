@@ -10,7 +10,7 @@ import type { Child, Exit, World } from '../world/world.ts';
 import { Application, usedSlots } from './application.ts';
 import { Cluster, type Node } from './cluster.ts';
 import { type Command, create, nextCommand } from './commands.ts';
-import { nodeFaults, passingFaults, tribFaults } from './faults.ts';
+import { nodeFaults, passingFaults, powerFailure, tribFaults } from './faults.ts';
 
 const commandCount = 10;
 const unease = /.*(?:cannot tell|--allow-).*/;
@@ -28,6 +28,9 @@ const moments = [
   },
   { pattern: /\n(?:NODE|REPLICATE|FAILOVER|FORGET|SYNC)\r/, among: 4 },
 ];
+
+/** The worst moment for a target to fail is when it takes its first slot. */
+const handOver = { pattern: /\nNODE\r/, among: 1 };
 
 export const lives: Scenario = {
   name: 'sim',
@@ -107,19 +110,25 @@ class Life {
   /** Ends with a healthy cluster, after `resume` or `fix` if that is needed. */
   async #harshly(command: Command): Promise<void> {
     const world = this.#world;
-    const faults = world.pick([nodeFaults, nodeFaults, tribFaults]);
+    const faults = world.pick([
+      nodeFaults,
+      nodeFaults,
+      tribFaults,
+      command.slots?.length ? powerFailure : nodeFaults,
+    ]);
+    const hitsNode = faults !== tribFaults;
     const exit = await this.#run(command, faults);
-    if (faults === nodeFaults) await this.#untilQuiet();
-    if (exit.code === 0) return this.#verify(command, exit, faults === nodeFaults);
+    if (hitsNode) await this.#untilQuiet();
+    if (exit.code === 0) return this.#verify(command, exit, hitsNode);
     this.#counts.stopped++;
     const exits = [exit];
     // `fix` finishes only moves.
     if (!['reshard', 'rebalance'].includes(command.args[0] as string) || world.random.below(2) === 0)
       exits.push(await this.#trib('resume', this.#seed, '--yes').exited);
-    if (faults === tribFaults && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
+    if (!hitsNode && exits[1]?.stdout.includes('[OK]') && exits[1].code === 0)
       this.#verify(command, exit, false);
     exits.push(await this.#trib('fix', this.#seed, '--yes').exited);
-    if (faults === nodeFaults && exits.some(({ stdout, stderr }) => reportedLoss.test(stdout + stderr))) {
+    if (hitsNode && exits.some(({ stdout, stderr }) => reportedLoss.test(stdout + stderr))) {
       this.#counts.reportedLosses++;
       this.#application.excuseSlots(command.slots ?? []);
       await this.#trib('fix', this.#seed, '--replace', '--yes').exited;
@@ -138,7 +147,7 @@ class Life {
     const [world, cluster, application] = [this.#world, this.#cluster, this.#application];
     const { network, random } = world;
     const trib = this.#trib(...command.args);
-    const { pattern, among } = world.pick(moments);
+    const { pattern, among } = faults === powerFailure ? handOver : world.pick(moments);
     let packetsLeft = Object.keys(faults).length === 0 ? -1 : random.below(among);
     let fault: Promise<void> | undefined;
     const [startMs, keysInFlight] = [world.scheduler.timeMs, [] as string[]];
@@ -153,7 +162,8 @@ class Life {
     const unwatch = network.watch((to, packet) => {
       if (to.peer?.owner !== trib.owner) return;
       if (random.below(8) === 0) application.writeOnce();
-      if (faults === nodeFaults) keysInFlight.push(...(packet.latin1Slice().match(keyInFlight) ?? []));
+      if (fault !== undefined && faults !== passingFaults)
+        keysInFlight.push(...(packet.latin1Slice().match(keyInFlight) ?? []));
       if (packetsLeft < 0 || !pattern.test(packet.latin1Slice()) || packetsLeft-- > 0) return;
       // Before the node reads the packet, or while its reply is on the way.
       if (random.below(2) === 0) strike(to.localPort);
