@@ -2,6 +2,8 @@ import { it } from 'vitest';
 import { trySeed, trySeedTwice } from '../world/seeds.ts';
 import { lives } from './life.ts';
 
-it.each([1, 2, 3])('The cluster of seed %i is safe and calm in all its life', (seed) => trySeed(lives, seed));
+it.each([1, 2, 3])('The cluster of seed %i is safe and calm in all its life', async (seed) => {
+  await trySeed(lives, seed);
+});
 
 it('Two runs of a seed send the same packets at the same times', () => trySeedTwice(lives, 4));
