@@ -185,7 +185,7 @@ export class Recount {
 
 export function askInfo(client: NodeClient): Promise<InfoFields | undefined> {
   return client
-    .callAllOrFail([['INFO'], ['INFO', 'commandstats']], { timeoutMs: replyTimeoutMs })
+    .callAllOrFail([['INFO'], ['INFO', 'commandstats']], { repeatable: true, timeoutMs: replyTimeoutMs })
     .then((replies) => parseInfo(replies.join('\n')), ifFailed(undefined));
 }
 

@@ -33,7 +33,9 @@ export async function askRemovals(
 ): Promise<Removals> {
   const names = [...callsBetween(before, after).keys()].filter((name) => !keepKeys.has(name));
   const reply =
-    names.length === 0 ? [] : await client.call(['COMMAND', 'INFO', ...names]).catch(ifFailed([]));
+    names.length === 0
+      ? []
+      : await client.call(['COMMAND', 'INFO', ...names], { repeatable: true }).catch(ifFailed([]));
   // The commands inside a script or a transaction are counted by their own names.
   const reading = names.filter((name, index) => {
     const description = Array.isArray(reply) ? reply[index] : undefined;
