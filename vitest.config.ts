@@ -58,7 +58,9 @@ export default defineConfig({
     tags: [...knownServers, ...earlyServers].map((name) => ({ name })),
     // TRIB_ENGINES can leave a file without tests.
     passWithNoTests: selectedEngines !== undefined,
-    setupFiles: ['test/helpers/programs/private-state.ts', 'test/helpers/programs/no-extra-authorities.ts'],
+    setupFiles: ['private-state', 'no-extra-authorities', 'own-ports'].map(
+      (name) => `test/helpers/programs/${name}.ts`,
+    ),
     // Servers are separate processes and tests wait for them: two workers leave a third of two cores idle, four tighten timeouts.
     maxWorkers: 3,
     sequence: { sequencer: LongestFirst },

@@ -13,7 +13,7 @@ export const BUS_PORT_OFFSET = 10_000;
  * Range of random client ports. With their bus ports, they are below the ephemeral ports (from 32768), so that no
  * outgoing connection takes one between the probe and the start.
  */
-const randomPorts = { first: 10_000, count: 12_000 };
+export const randomPorts = { first: 10_000, count: 12_000 };
 const highestPort = 65_535;
 
 export function isPortFree(port: number, host = '127.0.0.1'): Promise<boolean> {

@@ -1,0 +1,15 @@
+/**
+ * Gives each worker of vitest its own share of the random ports. Otherwise a test can start a server on the port of one
+ * that another test has killed, whose clients and replicas then reach the wrong cluster.
+ */
+import { randomPorts } from '../../../src/core/ports.ts';
+import { systemRandom } from '../../../src/core/random.ts';
+
+/** Divides the distance of the bus port, so that a port and its bus port are in the same share. */
+const shares = 4;
+const own = Number(process.env['VITEST_POOL_ID']) % shares;
+
+systemRandom.below = (limit) => {
+  const drawn = Math.floor(Math.random() * limit);
+  return limit === randomPorts.count ? drawn - (drawn % shares) + own : drawn;
+};
