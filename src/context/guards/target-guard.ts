@@ -72,6 +72,8 @@ export class TargetGuard {
   readonly #options: GuardOptions;
   readonly #offsets: ReplicaOffsets;
   #pending: Pending[] = [];
+  /** Batches that hold no others back, but that a successor of the master may lack. */
+  readonly #unconfirmed: Pending[] = [];
   /** The state at the last check at which the node was a master. */
   #info: InfoFields | undefined;
   #memory: Memory = memoryOf(new Map());
@@ -113,7 +115,8 @@ export class TargetGuard {
 
   /** Batches that no replica is known to have, and the ID of the replication stream to which their offsets belong. */
   get inFlight(): { readonly batches: readonly Pending[]; readonly replicationId: string | undefined } {
-    return { batches: this.#pending, replicationId: this.#info?.get('master_replid') };
+    const batches = [...this.#unconfirmed, ...this.#pending];
+    return { batches, replicationId: this.#info?.get('master_replid') };
   }
 
   /** The error if the master has evicted keys without the operator's consent. */
@@ -152,6 +155,10 @@ export class TargetGuard {
     });
     try {
       return await transmit();
+    } catch (error) {
+      // The source may still wait for the master, and deletes the keys if that answers after its failover.
+      if (batch.keys !== undefined) this.#unconfirmed.push({ ...pending });
+      throw error;
     } finally {
       pending.isSent = true;
       this.#keysSinceCheck += count;
@@ -261,7 +268,11 @@ export class TargetGuard {
     const replicas = await this.#offsets.ask(info);
     const isAlone = replicas.length === 0;
     const confirmed = isAlone ? offset : Math.max(...replicas.map((replica) => replica.offset));
-    this.#hasLostReplicas ||= isAlone && this.#replicas.length > 0;
+    if (isAlone && this.#replicas.length > 0) {
+      this.#hasLostReplicas = true;
+      // Its replica may have left to take its place.
+      this.#unconfirmed.push(...this.#pending);
+    }
     this.wasUnreplicated ||= isAlone && sent.some(({ keys }) => keys?.length !== 0);
     this.#info = info;
     this.#replicas = replicas;
