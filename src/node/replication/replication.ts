@@ -71,7 +71,7 @@ export class Replication {
     this.#stream = new ReplicationStream(
       random,
       () => this.#masterSide.sendStream(),
-      () => !deps.dispatch.writesPaused,
+      () => this.#replica === undefined && !deps.dispatch.writesPaused,
     );
     this.#masterSide = new MasterSide({
       ...{ clock, random, log, config, stats, databases },

@@ -21,7 +21,7 @@ export class ReplicationStream {
   readonly #random: Random;
   /** Called after each turn of the event loop with new data. */
   readonly #onFlushed: () => void;
-  /** False while the offset must not change, so that no GETACK may be added. */
+  /** False on a replica, and while the offset must not change, so that no GETACK may be added. */
   readonly #mayRequestAcks: () => boolean;
   #backlog: Backlog | undefined;
   /** Offset while there is no backlog. */
