@@ -18,6 +18,9 @@ import { fetchNodes } from '../survey/cluster-nodes.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the others. */
 const replyTimeoutMs = 5000;
+/** If one node takes longer to answer, the others are asked again, unless that is always so. */
+const freshMs = 1000;
+const maxSlowRounds = 2;
 
 interface Answer {
   readonly node: NodeRef;
@@ -26,7 +29,7 @@ interface Answer {
 }
 
 export async function forget(step: Forget, context: StepContext): Promise<'done' | 'already'> {
-  let sent = false;
+  let [sent, slowRounds] = [false, 0];
   const unreachable = new Set<string>();
   const remaining = new Map(step.nodes.map((node) => [node.id, node]));
   const giveUp = (reason: string) =>
@@ -35,7 +38,9 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     });
   await waitFor(context, giveUp, async () => {
     const asked = [...remaining.values()].filter(({ id }) => !unreachable.has(id));
+    const askedMs = context.clock.monotonicMs();
     const answers = await Promise.all(asked.map((node) => ask(node, context)));
+    const areOld = context.clock.monotonicMs() - askedMs > freshMs && ++slowRounds <= maxSlowRounds;
     for (const { node, lines } of answers)
       if (lines === undefined) reportUnreachable(step, node, unreachable, context);
     // A node that joined after the plan was made would add the forgotten node again.
@@ -43,7 +48,9 @@ export async function forget(step: Forget, context: StepContext): Promise<'done'
     for (const node of more) remaining.set(node.id, node);
     const knowing = answers.filter(({ lines }) => lines?.some(({ id }) => id === step.id));
     const [example] = knowing;
-    if (example === undefined) return more.length === 0 ? undefined : 'not all nodes were queried';
+    // Valkey greets the nodes that have stopped connecting to it, if this step takes longer than the node timeout.
+    if (example === undefined)
+      return more.length === 0 && !areOld ? handshakeWith(step.name, answers) : 'not all nodes were queried';
     const obstacle = outdatedNodeIn(step, knowing) ?? (await pendingHandshake(step, answers, context));
     const reason = obstacle ?? `${formatAddress(example.node.address)} still knows it`;
     stillWaiting(context, reason, knowing.length);
@@ -98,12 +105,21 @@ async function pendingHandshake(
   // Handshakes with a failed node cannot succeed.
   if (seen === undefined || all.some((line) => line.id === step.id && isFailing(line))) return undefined;
   const address = { host: seen.ip, port: seen.port };
-  const isMet = all.some((line) => !isSettled(line) && line.ip === seen.ip && line.port === seen.port);
-  if (isMet) return `${formatAddress(address)} has a handshake in progress with another node`;
-  const { lines } = await ask({ id: step.id, address, busPort: seen.busPort }, context);
-  const isItself = lines?.some(({ id, flags }) => id === step.id && flags.includes('myself')) === true;
-  const meets = isItself && lines?.some((line) => !isSettled(line)) === true;
-  return meets ? `${formatAddress(address)} has a handshake in progress with another node` : undefined;
+  const own = await ask({ id: step.id, address, busPort: seen.busPort }, context);
+  const isItself = own.lines?.some(({ id, flags }) => id === step.id && flags.includes('myself')) === true;
+  const name = formatAddress(address);
+  return isItself && own.lines?.some((line) => !isSettled(line))
+    ? inHandshake(name)
+    : handshakeWith(name, answers);
+}
+
+const inHandshake = (name: string): string => `${name} has a handshake in progress with another node`;
+
+function handshakeWith(name: string, answers: readonly Answer[]): string | undefined {
+  const meeting = answers.flatMap(({ lines = [] }) => lines).filter((line) => !isSettled(line));
+  return meeting.some(({ ip, port }) => formatAddress({ host: ip, port }) === name)
+    ? inHandshake(name)
+    : undefined;
 }
 
 /** A node with slots must not be forgotten; that it has given them up may not have propagated yet. */
