@@ -18,6 +18,7 @@ import { type Random, systemRandom } from '../../../src/core/random.ts';
 import { systemTimers } from '../../../src/core/real-time.ts';
 import { callbackIn, endpointIn, type SimNetwork } from './network.ts';
 import type { Scheduler } from './scheduler.ts';
+import { spawnWriter } from './writer.ts';
 
 export interface System {
   readonly scheduler: Scheduler;
@@ -121,7 +122,7 @@ function replaceNetwork({ scheduler, network }: System, replace: Replace): void 
   replace(net, { connect, createConnection: connect, createServer });
   replace(dns, { lookup: outside(scheduler, () => turnMs) });
   replace(net.Socket.prototype, { connect: refuse('open a real connection, such as one with TLS') });
-  replace(childProcess, { spawn: refuse('start a process, as BGSAVE and BGREWRITEAOF do') });
+  replace(childProcess, { spawn: spawnWriter });
 }
 
 /** trib looks here whether the process of a plan or a lock still runs. */
