@@ -87,8 +87,9 @@ export class Application {
   /** trib cannot notice that a key in flight was lost if it was written anew after the failure. */
   excuseRewritten(key: string, sinceMs: number): void {
     const writes = this.#writes.get(key) ?? [];
-    if (writes.some(({ timeMs }) => timeMs >= sinceMs))
-      for (const write of writes) write.isSafe &&= write.timeMs >= sinceMs;
+    const last = writes.findLast(({ node }) => node !== undefined);
+    if (last === undefined || last.timeMs < sinceMs) return;
+    for (const write of writes) write.isSafe &&= write.timeMs >= sinceMs && write.node === last.node;
   }
 
   /** For slots of which trib has reported a loss. */

@@ -43,9 +43,7 @@ function whyNotMember(cluster: Cluster, node: Node): string | undefined {
   return unless(isKnown, `not all nodes know ${node.address}`);
 }
 
-/** A node that could not be told may bring it back, and trib warns of that. */
-function whyNotGone(cluster: Cluster, id: string, output: string): string | undefined {
-  if (output.includes('When it returns, it may add')) return undefined;
+function whyNotGone(cluster: Cluster, id: string): string | undefined {
   return cluster.knowersOf(id).map(({ address }) => `${address} still knows the node`)[0];
 }
 
@@ -155,7 +153,7 @@ const delNode: Choice = ({ world, cluster }) => {
   return {
     args: ['del-node', seed, node.address, ...(slotCount(node) > 0 ? ['--drain'] : []), '--yes'],
     slots: usedSlotsOf(cluster, node),
-    whyNotDone: (_, output) => whyNotGone(cluster, id, output),
+    whyNotDone: () => whyNotGone(cluster, id),
   };
 };
 
@@ -166,7 +164,7 @@ const replaceNode: Choice = ({ world, cluster }) => {
   return (
     fresh && {
       args: ['replace-node', seed, old.address, fresh.address, '--yes'],
-      whyNotDone: (_, output) => whyNotMember(cluster, fresh) ?? whyNotGone(cluster, id, output),
+      whyNotDone: () => whyNotMember(cluster, fresh) ?? whyNotGone(cluster, id),
     }
   );
 };

@@ -118,7 +118,7 @@ class Life {
     ]);
     const hitsNode = faults !== tribFaults;
     const exit = await this.#run(command, faults);
-    if (hitsNode) await this.#untilQuiet();
+    if (hitsNode) await this.#followAdvice(exit);
     if (exit.code === 0) return this.#verify(command, exit, hitsNode);
     this.#counts.stopped++;
     const exits = [exit];
@@ -135,6 +135,18 @@ class Life {
     }
     await this.#untilQuiet();
     await this.#succeed('check', this.#seed);
+  }
+
+  /** Waits for the nodes to return, and then does what trib has asked for if a removal could not reach them. */
+  async #followAdvice({ stdout, stderr }: Exit): Promise<void> {
+    const cluster = this.#cluster;
+    const [, notReset] = /(\S+) does not answer, so it was not reset/.exec(stdout + stderr) ?? [];
+    await cluster.all.find(({ address }) => address === notReset)?.call('CLUSTER', 'RESET', 'SOFT');
+    const [, notTold, removed] =
+      /(\S+) is unreachable. When it returns, it may add (\S+)/.exec(stdout + stderr) ?? [];
+    // It exits with 2 if no node knows the removed one any more.
+    if (notTold && removed) await this.#trib('del-node', notTold, removed, '--yes').exited;
+    await this.#untilQuiet();
   }
 
   #verify(command: Command, { stdout, stderr }: Exit, hadFailover: boolean): void {
