@@ -57,15 +57,8 @@ export async function cutOver(
   const startMs = clock.monotonicMs();
   const inTime = async (work: Promise<unknown>): Promise<void> => {
     const leftMs = startMs + timeoutMs - clock.monotonicMs();
-    if (
-      (await within(
-        clock,
-        Math.max(0, leftMs),
-        work.then(() => true),
-      )) &&
-      leftMs > 0
-    )
-      return;
+    const done = work.then(() => true);
+    if ((await within(clock, Math.max(0, leftMs), done)) && leftMs > 0) return;
     throw new TribError('timeout', `The target did not catch up within ${formatDuration(timeoutMs)}.`, {
       hint: 'To let the clients of the source wait longer, raise --cutover-timeout.',
     });
@@ -131,7 +124,7 @@ export async function giveUp(lock: SourceLock, syncer: Syncer): Promise<string> 
     );
   }
   syncer.saveCutover(undefined);
-  return andWarnings(
-    `${heading} It accepts writes again${failures.length > 0 ? ' when its pause ends' : ''}.`,
-  );
+  const state =
+    failures.length > 0 ? 'is not locked. If a pause has begun, it ends by itself' : 'accepts writes again';
+  return andWarnings(`${heading} It ${state}.`);
 }

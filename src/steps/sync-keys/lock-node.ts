@@ -1,7 +1,7 @@
 /** Reads, sets and removes the lock of a cutover on one node, also in its configuration file. */
 
-import { ConnectionLost } from '../../client/command.ts';
-import type { NodeClient } from '../../client/node-client.ts';
+import { type Command, ConnectionLost } from '../../client/command.ts';
+import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lock.ts';
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
@@ -27,22 +27,18 @@ export function letsScriptsWrite(info: InfoFields): boolean {
 }
 
 /** Throws a TribError. */
-export async function settingsOf(client: NodeClient): Promise<Map<string, string>> {
+export async function settingsOf(client: NodeClient, options: RequestOptions): Promise<Map<string, string>> {
   const replies = await client.callAllOrFail(
     lockSettings.map((name) => ['CONFIG', 'GET', name]),
-    lockOptions,
+    { ...options, repeatable: true },
   );
   return new Map(
     replies.flatMap((reply) => (Array.isArray(reply) ? [[String(reply[0]), String(reply[1])]] : [])),
   );
 }
 
-/** Throws a TribError. */
-export async function configure(client: NodeClient, changes: readonly [string, number][]): Promise<void> {
-  await client.callAllOrFail(
-    changes.map((change) => ['CONFIG', 'SET', ...change]),
-    lockOptions,
-  );
+export function configSets(changes: readonly [string, number][]): Command[] {
+  return changes.map((change) => ['CONFIG', 'SET', ...change]);
 }
 
 /** Empty if the change succeeds. */
@@ -82,21 +78,20 @@ export class Release {
   }
 
   /** Throws a TribError. */
-  async on(client: NodeClient): Promise<void> {
-    const settings = await settingsOf(client);
+  async on(client: NodeClient, options: RequestOptions = lockOptions): Promise<void> {
+    const settings = await settingsOf(client, options);
     const sections = ['server', 'commandstats'].map((section) => ['INFO', section]);
-    const info = parseInfo((await client.callAllOrFail(sections, lockOptions)).join('\n'));
+    const info = parseInfo((await client.callAllOrFail(sections, options)).join('\n'));
     const changes = changesToRelease(settings);
     if (isLocked(settings))
       this.#released.set(client, {
         file: mayHaveSavedLock(info) ? info.get('config_file') || undefined : undefined,
         changes: changes.map((change) => change.join(' ')).join(' and '),
       });
-    await configure(client, changes);
+    await client.callAllOrFail(configSets(changes), options);
     // A cutover that was killed has left its pause too.
     const mayBePaused = this.#isPaused || isLocked(settings) || letsScriptsWrite(info);
-    if (mayBePaused && hasTrait(versionOf(info), 'pauses-writes'))
-      await client.callOrFail(unpause, lockOptions);
+    if (mayBePaused && hasTrait(versionOf(info), 'pauses-writes')) await client.callOrFail(unpause, options);
   }
 
   /** Returns a warning for each file that may still have the lock. */

@@ -3,7 +3,7 @@
  * it waits only a moment for a replica, because the applications wait too.
  */
 
-import type { NodeClient } from '../../client/node-client.ts';
+import type { NodeClient, RequestOptions } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import { changesToLock } from '../../cluster/write-lock.ts';
 import { allEnded } from '../../core/all-ended.ts';
@@ -13,7 +13,7 @@ import { formatAddress, sameAddress } from '../../protocol/text/addresses.ts';
 import { probeRights } from '../../survey/probe-rights.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import {
-  configure,
+  configSets,
   failureOf,
   letsScriptsWrite,
   lockOptions,
@@ -23,7 +23,7 @@ import {
   unpause,
 } from './lock-node.ts';
 
-const tenYearsMs = 10 * 365 * 86_400_000;
+const pauseForTenYears = ['CLIENT', 'PAUSE', 10 * 365 * 86_400_000, 'WRITE'];
 const lockCommands = ['config|get', 'config|set', 'client|pause', 'client|unpause'];
 /** How long `prepare` waits for a replica, beyond the time that the masters took. */
 const replicaConnectMs = 2000;
@@ -46,6 +46,7 @@ export class SourceLock {
   /** The addresses to which the lock was sent. */
   readonly #changed = new Set<string>();
   #lockingReplicas: Promise<NodeFailure[]> = Promise.resolve([]);
+  #pauseEndMs = 0;
   #isReleased = false;
 
   constructor(source: DataSet) {
@@ -55,7 +56,7 @@ export class SourceLock {
   /** True if every master refuses writes. Throws a TribError. */
   async holds(): Promise<boolean> {
     const shards = await this.#source.survey();
-    const all = await Promise.all(shards.map((shard) => settingsOf(this.#clientAt(shard))));
+    const all = await Promise.all(shards.map((one) => settingsOf(this.#clientAt(one), this.#optionsOf(one))));
     return all.every((settings) => changesToLock(settings).length === 0);
   }
 
@@ -77,7 +78,7 @@ export class SourceLock {
         throw new TribError('auth', `The user may not run ${command.replace('|', ' ').toUpperCase()} there.`);
       }
       const startMs = pool.clock.monotonicMs();
-      await settingsOf(client);
+      await settingsOf(client, lockOptions);
       roundTripsMs.set(name, pool.clock.monotonicMs() - startMs);
     };
     const startMs = pool.clock.monotonicMs();
@@ -99,22 +100,23 @@ export class SourceLock {
   /** Lets writes wait. The servers end this by themselves, so a crash of trib does no harm. Throws a TribError. */
   async pause(forMs: number): Promise<void> {
     const command = ['CLIENT', 'PAUSE', forMs, 'WRITE'];
-    await allEnded(
-      this.#source.shards.map((shard) => this.#clientAt(shard).callOrFail(command, lockOptions)),
-    );
+    const { shards, pool } = this.#source;
+    this.#pauseEndMs = pool.clock.monotonicMs() + forMs;
+    const options = { ...lockOptions, repeatable: true, waitMs: forMs };
+    await allEnded(shards.map((shard) => this.#clientAt(shard).callOrFail(command, options)));
   }
 
   /** Returns the masters that it could not lock. The replicas are locked meanwhile: see `unlockedReplicas`. */
   lock(): Promise<NodeFailure[]> {
     const change = async (node: Peer): Promise<void> => {
       const client = this.#clientAt(node);
-      const changes = changesToLock(await settingsOf(client));
+      const changes = changesToLock(await settingsOf(client, this.#optionsOf(node)));
       // A late replica must not be locked after the release.
       if (this.#isReleased) return;
       this.#changed.add(formatAddress(node.address));
-      await configure(client, changes);
+      await client.callAllOrFail(configSets(changes), this.#optionsOf(node));
       if (this.#letsScriptsWrite && this.#isMaster(node))
-        await client.callOrFail(['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'], lockOptions);
+        await client.callOrFail(pauseForTenYears, this.#optionsOf(node));
     };
     const leftOut = this.#replicas.flatMap(({ address }) => this.#leftOut.get(formatAddress(address)) ?? []);
     this.#lockingReplicas = this.#onReplicas(this.#askedReplicas, change).then((more) => [
@@ -131,8 +133,8 @@ export class SourceLock {
   /** The writes that have waited are now refused. Returns the masters on which they still wait. */
   async endPause(): Promise<NodeFailure[]> {
     // A paused replica no longer sends its stream, so this comes last.
-    const command = this.#letsScriptsWrite ? ['CLIENT', 'PAUSE', tenYearsMs, 'WRITE'] : unpause;
-    const change = (node: Peer): Promise<unknown> => this.#clientAt(node).callOrFail(command, lockOptions);
+    const command = this.#letsScriptsWrite ? pauseForTenYears : unpause;
+    const change = (node: Peer) => this.#clientAt(node).callOrFail(command, this.#optionsOf(node));
     const [failures] = await Promise.all([
       this.#onMasters(change),
       this.#onReplicas(this.#askedReplicas, change),
@@ -144,7 +146,7 @@ export class SourceLock {
   async release(): Promise<{ readonly failures: NodeFailure[]; readonly warnings: readonly string[] }> {
     this.#isReleased = true;
     const release = new Release(true);
-    const change = (node: Peer): Promise<void> => release.on(this.#clientAt(node));
+    const change = (node: Peer): Promise<void> => release.on(this.#clientAt(node), this.#optionsOf(node));
     const mayBeLocked = ({ node }: NodeFailure): boolean =>
       this.#roundTripsMs === undefined || this.#changed.has(formatAddress(node));
     const replicas = this.#replicas.filter(
@@ -177,6 +179,12 @@ export class SourceLock {
 
   #clientAt(node: Peer): NodeClient {
     return this.#source.pool.at(node, 'lock');
+  }
+
+  /** A master may load or be busy until the pause ends, since the applications may wait that long. */
+  #optionsOf(node: Peer): RequestOptions {
+    const leftMs = this.#isMaster(node) ? this.#pauseEndMs - this.#source.pool.clock.monotonicMs() : 0;
+    return { ...lockOptions, waitMs: Math.max(leftMs, lockOptions.timeoutMs) };
   }
 
   #graceMs(name: string): number | undefined {
