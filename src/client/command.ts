@@ -67,6 +67,9 @@ export class NotNow extends TribError {
 /** A wait has used up its time, so that repeating the work would only wait again. */
 export class GaveUp extends TribError {}
 
+/** trib has lost its own connection, which says nothing about a node. */
+export class ProxyGone extends GaveUp {}
+
 /** True if another attempt may succeed: the state will pass, or the node may return or be replaced. */
 export function isTemporary(
   error: unknown,

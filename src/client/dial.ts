@@ -1,11 +1,11 @@
 /** Opens the socket of a connection: directly or through a proxy, with or without TLS. */
 import type { Socket } from 'node:net';
-import type { Clock } from '../core/clock.ts';
+import { type Clock, delay } from '../core/clock.ts';
 import { messageOf, type TribError } from '../core/errors.ts';
 import { codeOf } from '../core/file-errors.ts';
 import { systemNetwork } from '../core/network.ts';
 import { type Address, formatAddress } from '../protocol/text/addresses.ts';
-import { ConnectionLost } from './command.ts';
+import { ConnectionLost, ProxyGone } from './command.ts';
 import { openTunnel, type SocksProxy } from './proxy.ts';
 import { openTlsSocket, plainPortHint, type TlsSettings, tlsFailure } from './tls.ts';
 
@@ -13,28 +13,75 @@ export interface DialOptions {
   /** Undefined: connect without TLS. */
   readonly tls: TlsSettings | undefined;
   readonly proxy?: SocksProxy | undefined;
+  /** Without it, a proxy that is gone fails each connection like a node that is down. */
+  readonly proxyWatch?: ProxyWatch | undefined;
   readonly connectTimeoutMs: number;
 }
 
 /**
  * Throws a ConnectionLost if the node does not accept the connection in time, or, with TLS, a TribError ("auth") if
- * one side rejects the certificate of the other.
+ * one side rejects the certificate of the other. Throws a ProxyGone.
  */
 export async function dial(address: Address, clock: Clock, options: DialOptions): Promise<Socket> {
-  const { tls, proxy, connectTimeoutMs: timeoutMs } = options;
+  const { tls, proxy, proxyWatch, connectTimeoutMs: timeoutMs } = options;
   if (proxy === undefined) return openSocket(address, clock, timeoutMs, tls);
-  const tunnel = await dialProxy(proxy, clock, options);
-  await openTunnel(tunnel, proxy, address, timeoutMs);
+  const open = async (): Promise<Socket> => {
+    const socket = await dialProxy(proxy, clock, options);
+    await openTunnel(socket, proxy, address, timeoutMs).catch(async (error: unknown) => {
+      // A proxy closes the connection if it cannot reach the node, but also if it ends.
+      (await dialProxy(proxy, clock, options)).destroy();
+      throw error;
+    });
+    return socket;
+  };
+  const tunnel = await (proxyWatch?.repeat(proxy, open, clock) ?? open());
   return tls === undefined ? tunnel : openSocket(address, clock, timeoutMs, tls, tunnel);
 }
 
+class ProxyRefuses extends ConnectionLost {}
+
+/** Waits for a proxy that has worked and now refuses connections: its tunnel may be restarting. */
+export class ProxyWatch {
+  /** Until this is aborted, the wait has no limit. */
+  waitsUntil: AbortSignal | undefined;
+  /** For each proxy that has worked, since when it refuses. All connections share the time. */
+  readonly #sinceMs = new Map<string, number | undefined>();
+  readonly #onWait: (proxy: Address, reason: string) => void;
+
+  constructor(onWait: (proxy: Address, reason: string) => void) {
+    this.#onWait = onWait;
+  }
+
+  async repeat({ host, port }: Address, open: () => Promise<Socket>, clock: Clock): Promise<Socket> {
+    const name = formatAddress({ host, port });
+    for (; ; await delay(clock, proxyPauseMs)) {
+      try {
+        const socket = await open();
+        this.#sinceMs.set(name, undefined);
+        return socket;
+      } catch (error) {
+        if (!(error instanceof ProxyRefuses && this.#sinceMs.has(name))) throw error;
+        const sinceMs = this.#sinceMs.get(name);
+        if (sinceMs === undefined) {
+          this.#sinceMs.set(name, clock.monotonicMs());
+          this.#onWait({ host, port }, 'the proxy refuses connections');
+        } else if (clock.monotonicMs() - sinceMs >= proxyGraceMs && this.waitsUntil?.aborted !== false)
+          throw new ProxyGone('connect', error.message, { hint: proxyHint });
+      }
+    }
+  }
+}
+
+const proxyGraceMs = 5000;
+const proxyPauseMs = 200;
+const proxyHint = 'Is the proxy running? ssh -D PORT offers one.';
+
 /** Throws a ConnectionLost. */
 export function dialProxy(proxy: Address, clock: Clock, { connectTimeoutMs }: DialOptions): Promise<Socket> {
-  return openSocket(proxy, clock, connectTimeoutMs).catch((error: unknown) => {
+  return openSocket(proxy, clock, connectTimeoutMs).catch((error: TribError) => {
+    const Failure = isRefused(error) ? ProxyRefuses : ConnectionLost;
     // Without its cause, since it says nothing about the node.
-    throw new ConnectionLost(messageOf(error).replace('connect to', 'connect to the proxy'), {
-      hint: 'Is the proxy running? ssh -D PORT offers one.',
-    });
+    throw new Failure(error.message.replace('connect to', 'connect to the proxy'), { hint: proxyHint });
   });
 }
 

@@ -1,6 +1,6 @@
 /** The questions that a survey asks only if something is wrong: why a node refuses, and which slots stray keys belong to. */
 
-import { ifFailed, NotNow, ReplyError } from '../client/command.ts';
+import { ifFailed, NotNow, ProxyGone, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { unplacedCopies } from '../cluster/copies.ts';
@@ -19,10 +19,11 @@ import { countKeys } from './slot-keys.ts';
 /** A server runs without cluster mode. */
 export class NotClustered extends TribError {}
 
-/** What the failure of a query tells about a node. Rethrows a bug of trib, which must not pass for a dead node. */
+/** What the failure of a query tells about a node. Rethrows what must not pass for a dead node: a bug, or a lost proxy. */
 export function silenceOf(address: Address, error: unknown): Silence {
   if (!(error instanceof TribError || error instanceof ReplyError || error instanceof NodesTextError))
     throw error;
+  if (error instanceof ProxyGone) throw error;
   const reason = messageOf(error);
   if (error instanceof NotClustered) return { address, reason, refusal: 'not-clustered' };
   if (error instanceof NotNow && error.state !== undefined)

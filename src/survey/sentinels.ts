@@ -1,6 +1,6 @@
 /** Surveys a group: queries all Sentinels, then all masters and replicas that they list. Only reads. */
 
-import { type Command, ifFailed, type Reply, ReplyError, refusal } from '../client/command.ts';
+import { type Command, ifFailed, ProxyGone, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient, RequestOptions } from '../client/node-client.ts';
 import type { Peer } from '../client/peer.ts';
 import type { ClientPool } from '../client/pool.ts';
@@ -183,7 +183,7 @@ async function askOrSilence(pool: ClientPool, address: Address, timeoutMs: numbe
 
 /** Throws errors other than a lost connection, a timeout or a refusal of this node. */
 function silenceOf(error: unknown): string {
-  if (!(error instanceof TribError) || error.code === 'auth') throw error;
+  if (!(error instanceof TribError) || error.code === 'auth' || error instanceof ProxyGone) throw error;
   return messageOf(error);
 }
 
