@@ -1,7 +1,7 @@
 /** Runs an operation with its own context, and ends it properly however its caller stops. */
 
 import { NotNow } from '../client/command.ts';
-import { dialProxy } from '../client/dial.ts';
+import { dialProxy, ProxyWatch } from '../client/dial.ts';
 import { Waiting } from '../client/waiting.ts';
 import type { Topology } from '../cluster/topology.ts';
 import { Channel } from '../context/channel.ts';
@@ -119,6 +119,7 @@ function openContext<Options extends OperationOptions>(
   const onWait = (node: Address, reason: string): void => emit({ type: 'retrying', node, reason });
   const pool = openPool(options, {
     waiting: new Waiting({ clock, timeoutMs: joinTimeoutMs, signal, onWait }),
+    proxyWatch: new ProxyWatch(onWait),
   });
   const job = new Job({ pool, clock, jobId }, pace);
   const startMs = clock.monotonicMs();

@@ -89,6 +89,8 @@ class Sync {
         context.emit(event);
       },
     };
+    const { proxyWatch } = context.pool.options;
+    if (proxyWatch !== undefined && step.until === 'stopped') proxyWatch.waitsUntil = this.#context.signal;
     // Each snapshot and each wait for the pace listens to it.
     setMaxListeners(0, this.#context.signal);
     this.#syncer = new Syncer(step, ends, checkpoint, admission.saved, this.#context);
