@@ -203,6 +203,8 @@ export type TribEvent =
       readonly already: number;
       readonly expired: number;
       readonly differing: readonly string[];
+      /** How many of `already` may be the work of a request whose reply was lost; absent if there are none. */
+      readonly unconfirmed?: number;
       /** Keys of a restore that exist, and whose bytes do not tell whether they differ; absent if there are none. */
       readonly uncompared?: readonly string[];
       /** Keys whose values the cluster cannot read; absent if there are none. */

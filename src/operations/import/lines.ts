@@ -4,7 +4,7 @@ import type { EventOf, Output } from '../../cli/views/output.ts';
 import { notice } from '../../cli/views/terminal/text.ts';
 import { counted } from '../../core/counted.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { settledText } from '../restore/lines.ts';
+import { settledText, skippedKeys } from '../restore/lines.ts';
 
 export const output: Output = {
   pipe: {
@@ -14,8 +14,8 @@ export const output: Output = {
       'source-counted': countLines,
       'keys-written': ({ names = [], target }) =>
         names.map((name) => `Migrating ${name} to ${formatAddress(target)}: OK`),
-      'keys-settled': ({ written, already }) => [
-        `[OK] ${written} keys imported${already === 0 ? '' : `, ${already} already existed`}.`,
+      'keys-settled': (event) => [
+        `[OK] ${[`${event.written} keys imported`, ...skippedKeys(event)].join(', ')}.`,
       ],
     },
   },

@@ -35,9 +35,10 @@ export function settledText(settled: Settled): string {
   return `${counted(settled.written, 'key')}${skipped && ` (${skipped})`}`;
 }
 
-function skippedKeys({ already, expired, strayKeys }: Settled): string[] {
+export function skippedKeys({ already, unconfirmed = 0, expired, strayKeys }: Settled): string[] {
   return [
-    ...(already > 0 ? [`${already} already existed`] : []),
+    ...(unconfirmed > 0 ? [`${unconfirmed} found equal after a lost reply`] : []),
+    ...(already > unconfirmed ? [`${already - unconfirmed} already existed`] : []),
     ...(expired > 0 ? [`${expired} expired`] : []),
     ...(strayKeys === undefined ? [] : [`${strayKeys} left out as outside the slots of their file`]),
   ];

@@ -61,6 +61,8 @@ export interface KeysMigrated {
   written: number;
   /** Keys that the cluster already had with the same value. */
   already: number;
+  /** Those of them that an attempt without a reply may have written. */
+  unconfirmed: number;
   readonly left: LeftKey[];
 }
 
@@ -93,7 +95,7 @@ interface Migrating {
 }
 
 export class Migrator {
-  readonly result: KeysMigrated = { written: 0, already: 0, left: [] };
+  readonly result: KeysMigrated = { written: 0, already: 0, unconfirmed: 0, left: [] };
   readonly #context: StepContext;
   readonly #router: KeyRouter;
   readonly #guard: SizeGuard;
@@ -102,6 +104,7 @@ export class Migrator {
   readonly #sender: Sender;
   /** The reason for each key of `result.left`, by its name. */
   readonly #left = new Map<string, LeftKey['why']>();
+  readonly #unanswered = new WeakSet<Buffer>();
   #hasTransactions = false;
   /** Resolves when the source is known to reach the cluster. */
   #route: Promise<void> | undefined;
@@ -220,8 +223,7 @@ export class Migrator {
     }
     const portion = { ...batch, keys: now };
     // A key that has gone cannot try the route, and needs none.
-    if (this.#route === undefined && (await source.callOrFail(['EXISTS', ...now.slice(0, 1)])) === 0)
-      return keys.slice(1);
+    if (this.#route === undefined && (await hasGone(source, now.slice(0, 1)))) return keys.slice(1);
     this.#route ??= this.#tryRoute(source, { ...batch, keys: now.slice(0, 1) }).catch((error: unknown) => {
       if (isTemporary(error)) this.#route = undefined;
       throw error;
@@ -247,13 +249,13 @@ export class Migrator {
     const [arrived] = await this.#context.pool
       .at(target)
       .in(swapDatabase(database, this.#fromDb))
-      .pipeline([exists]);
+      .pipeline([exists], { repeatable: true });
     if (arrived instanceof ReplyError && isAccessDenied(arrived.message))
       throw refusal(target.address, exists, arrived);
     if (verdict === 'moved') this.#tried = keys[0];
     if (verdict !== 'gone' && arrived === 1) return;
     // The key has expired or its slot is moving, so it shows nothing.
-    if (verdict === 'gone' || arrived !== 0 || (await source.callOrFail(exists)) === 0)
+    if (verdict === 'gone' || arrived !== 0 || (await hasGone(source, keys)))
       throw new NotNow('the key with which trib tried the route has gone');
     const where = formatAddress(this.#router.announced(target) ?? target.address);
     const key = keyName({ key: keys[0] ?? Buffer.alloc(0), database });
@@ -290,9 +292,10 @@ export class Migrator {
     const gone = keys.filter((key) => !compared.has(key));
     this.#countWritten({ ...batch, keys: gone });
     for (const key of differing) this.#leave({ key, database, why: 'differs' });
-    const tried = equal.filter((key) => this.#tried?.equals(key));
-    this.#countWritten({ ...batch, keys: tried });
-    this.result.already += equal.length - tried.length;
+    this.#countWritten({ ...batch, keys: equal.filter((key) => this.#tried?.equals(key)) });
+    const found = equal.filter((key) => !this.#tried?.equals(key));
+    this.result.already += found.length;
+    this.result.unconfirmed += found.filter((key) => this.#unanswered.has(key)).length;
     if (missing.length === 0) return;
     const { verdict, sent: rest } = await this.#migrate(source, { ...batch, keys: missing }, false);
     if (verdict === 'busy') throw new NotNow('clients are writing the same keys to the cluster');
@@ -361,9 +364,13 @@ export class Migrator {
     // MIGRATE skips keys that have gone since they were listed, and does not say which.
     const prior = keys.map((key) => ['EXISTS', key]);
     pace?.throttle.noteOwn(source, ['EXISTS']);
-    const [reply = null, ...found] = await this.#sender.send({ source, target: client }, way, [keys], {
-      prior,
-    });
+    const [reply = null, ...found] = await this.#sender
+      .send({ source, target: client }, way, [keys], { prior })
+      .catch((error: unknown) => {
+        if (isTemporary(error) && !(error instanceof NotNow))
+          for (const key of keys) this.#unanswered.add(key);
+        throw error;
+      });
     if (reply instanceof ReplyError && isUnreadableVersion(reply.message))
       throw await newerSource(source, client);
     const sent = { target, database, keys: keys.filter((_, index) => found[index] !== 0) };
@@ -394,6 +401,10 @@ export class Migrator {
 /** Name of a key for messages, with its database unless that is 0. */
 export function keyName({ key, database }: Pick<LeftKey, 'key' | 'database'>): string {
   return nameOfKey({ db: database, key: key.latin1Slice() });
+}
+
+async function hasGone(source: NodeClient, keys: readonly Buffer[]): Promise<boolean> {
+  return (await source.callOrFail(['EXISTS', ...keys], { repeatable: true })) === 0;
 }
 
 /** Separates keys that can be sent at once from those that have to wait. */

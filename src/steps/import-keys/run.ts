@@ -122,7 +122,7 @@ async function listKeys(
   } while (cursor !== '0' && !queue.hasEnded && !signal.aborted);
 }
 
-function settle({ written, already, left }: KeysMigrated, context: StepContext): void {
+function settle({ written, already, unconfirmed, left }: KeysMigrated, context: StepContext): void {
   const differing = left.filter(({ why }) => why === 'differs').map(keyName);
   const rejected = left.filter(({ why }) => why === 'rejected').map(keyName);
   context.emit({
@@ -131,6 +131,7 @@ function settle({ written, already, left }: KeysMigrated, context: StepContext):
     already,
     expired: 0,
     differing,
+    ...(unconfirmed > 0 && { unconfirmed }),
     ...(rejected.length > 0 && { rejected }),
   });
 }

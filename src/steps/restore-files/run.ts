@@ -54,7 +54,7 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     return expireAtMs <= (clocks[masters.findIndex(({ id }) => id === owner?.id)]?.nowMs() ?? 0);
   };
   const restoring = new Restoring({ files, scope, payloadVersion, nowMs, hasExpired }, writer, context);
-  const { written, already, expired, strayKeys, ...existing } = await restoring.run();
+  const { written, already, unconfirmed, expired, strayKeys, ...existing } = await restoring.run();
   await untilReplicated(context);
   // The files of a plan may contain the same key.
   const namesOf = (keys: readonly Buffer[]): string[] => [...new Set(keys.map((key) => escapeBytes(key)))];
@@ -65,13 +65,14 @@ export async function restoreFiles(step: RestoreFiles, context: StepContext): Pr
     already,
     expired,
     differing: names,
+    ...(unconfirmed > 0 && { unconfirmed }),
     ...(uncompared.length > 0 && { uncompared }),
     ...(strayKeys > 0 && { strayKeys }),
     ...(rejected.size > 0 && { rejected: [...rejected.keys()] }),
   });
   if (context.signal.aborted) throw new Interrupted();
   if (names.length + uncompared.length + rejected.size > 0) throw notRestored(names, uncompared, rejected);
-  return written > 0 ? 'done' : 'already';
+  return written + unconfirmed > 0 ? 'done' : 'already';
 }
 
 /** A plan need not state the slots of a file that its folder describes. */

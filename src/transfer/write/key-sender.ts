@@ -4,7 +4,14 @@
  * differs. Source: https://redis.io/commands/restore, Redis cluster.c restoreCommand.
  */
 
-import { ConnectionLost, NotNow, type Reply, ReplyError, refusal } from '../../client/command.ts';
+import {
+  ConnectionBroke,
+  ConnectionLost,
+  NotNow,
+  type Reply,
+  ReplyError,
+  refusal,
+} from '../../client/command.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { outOfMemory } from '../../context/guards/stops.ts';
@@ -60,6 +67,8 @@ export interface KeysWritten {
   deleted: number;
   /** Keys that existed with the same value and time to live. */
   already: number;
+  /** Those of them that an attempt without a reply may have written. */
+  unconfirmed: number;
   /** Keys that existed with another value or time to live. */
   readonly differing: Buffer[];
   /** Keys that existed with other bytes, which proves nothing for their type. */
@@ -67,9 +76,17 @@ export interface KeysWritten {
 }
 
 export class KeySender {
-  readonly result: KeysWritten = { written: 0, deleted: 0, already: 0, differing: [], uncompared: [] };
+  readonly result: KeysWritten = {
+    written: 0,
+    deleted: 0,
+    already: 0,
+    unconfirmed: 0,
+    differing: [],
+    uncompared: [],
+  };
   readonly #context: StepContext;
   readonly #destination: Destination;
+  readonly #unanswered = new WeakSet<Entry>();
   #isStopped = false;
 
   constructor(destination: Destination, context: StepContext) {
@@ -194,6 +211,7 @@ export class KeySender {
         .in(db)
         .pipeline(commands, { timeoutMs: moveOptions.timeoutMs })
         .catch(async (error: unknown) => {
+          if (error instanceof ConnectionBroke) for (const entry of entries) this.#unanswered.add(entry);
           if (error instanceof ConnectionLost) await this.#refuseOversized(node, entries, error.message);
           throw error;
         });
@@ -274,10 +292,11 @@ export class KeySender {
     }
   }
 
-  #countExisting({ key }: Entry, difference: CopyDifference | undefined): void {
+  #countExisting(entry: Entry, difference: CopyDifference | undefined): void {
+    const key = Buffer.from(entry.key, 'latin1');
+    if (difference === undefined && this.#unanswered.has(entry)) this.result.unconfirmed++;
     if (difference === undefined) this.result.already++;
-    else
-      this.result[difference === 'undecided' ? 'uncompared' : 'differing'].push(Buffer.from(key, 'latin1'));
+    else this.result[difference === 'undecided' ? 'uncompared' : 'differing'].push(key);
   }
 
   #reportWritten(target: Address, keys: number): void {
