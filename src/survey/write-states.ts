@@ -17,7 +17,7 @@ export async function withWriteStates(pool: ClientPool, group: Group): Promise<G
     if (master.view?.role !== 'master' || master.view.loading) return watched;
     const client = pool.at(master);
     try {
-      const info = await client.info(undefined, {});
+      const info = await client.info();
       const view = { ...master.view, info, pause: await askPause(client, info, pool.clock) };
       const replicas = await Promise.all(watched.replicas.map((one) => withStall(pool, one, master)));
       return { ...watched, master: { ...master, view }, replicas };

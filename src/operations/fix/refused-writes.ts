@@ -14,10 +14,7 @@ export async function refusalNotes(pool: ClientPool, topology: Topology): Promis
   const seeds = seedsOf(topology);
   const ask = async (master: ClusterNode): Promise<TribEvent[]> => {
     const client = pool.at(master);
-    const [info, settings] = await Promise.all([
-      client.info(undefined, {}),
-      askSettings(client, writeSettings),
-    ]);
+    const [info, settings] = await Promise.all([client.info(), askSettings(client, writeSettings)]);
     return writeRefusalsOf(info, settings ?? new Map(), master.address, seeds).map(({ reason }) =>
       warning(`${nameOfNode(master)} refuses writes: ${reason}. See ${advice`trib check ${seeds}`}`),
     );
