@@ -11,7 +11,11 @@ export interface Listener extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-export async function listen(onConnection: (socket: Socket) => unknown = () => {}): Promise<Listener> {
+/** `at`: a port, instead of a free one. */
+export async function listen(
+  onConnection: (socket: Socket) => unknown = () => {},
+  at = 0,
+): Promise<Listener> {
   const sockets = new Set<Socket>();
   let connections = 0;
   const server = createServer({ noDelay: true }, (socket) => {
@@ -20,7 +24,7 @@ export async function listen(onConnection: (socket: Socket) => unknown = () => {
     socket.on('error', () => socket.destroy()).on('close', () => sockets.delete(socket));
     onConnection(socket);
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(at, '127.0.0.1'), 'listening');
   const cut = (): void => {
     for (const socket of sockets) socket.destroy();
   };
