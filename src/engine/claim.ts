@@ -6,15 +6,12 @@
  * Either is enough, since ACL rules often deny one of them. Neither writes a key, and both end with the process.
  */
 
-import { ifFailed, type Reply } from '../client/command.ts';
 import type { Peer } from '../client/peer.ts';
-import type { ClientPool } from '../client/pool.ts';
-import type { Topology } from '../cluster/topology.ts';
+import { answeringNodes, type Topology } from '../cluster/topology.ts';
 import type { Context } from '../context/context.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { jobsChannel } from '../context/jobs/messages.ts';
 import { jobsRunning, otherSlotJobs } from '../context/jobs/refuse-beside-jobs.ts';
-import type { Timer } from '../core/clock.ts';
 import type { TribError } from '../core/errors.ts';
 import { poll } from '../core/poll.ts';
 import { normalSelection } from '../core/selection.ts';
@@ -22,16 +19,13 @@ import { nameOfRef, type Plan } from '../plan/plan.ts';
 import { slotsOfPlan } from '../plan/slots-of-plan.ts';
 import { kindOf, outsidersOf } from '../plan/steps/kinds.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
-import { parseClients } from '../protocol/text/client-list.ts';
+import { NamedConnections } from './named-connections.ts';
 
-/** Servers close idle connections after their `timeout`, which is at least a second. */
-const renewEveryMs = 500;
 /** Of two runs that see each other, the one with the lower ID waits this long for the other to give up. */
 const precedenceMs = 1000;
 /** A node lists the connection of a run that has ended until it receives its last packet. */
 const lingerMs = 500;
 const pauseMs = 25;
-const replyTimeoutMs = 2000;
 
 interface Rival {
   readonly jobId: string;
@@ -44,9 +38,7 @@ export class Claim {
   readonly #plan: Plan;
   readonly #topology: Topology;
   readonly #context: Context;
-  readonly #pool: ClientPool;
-  readonly #nodes: readonly Peer[];
-  #renewal: Timer | undefined;
+  readonly #connections: NamedConnections;
   /** A node has listed this run among its clients. */
   #isListed = false;
 
@@ -54,27 +46,23 @@ export class Claim {
     this.#plan = plan;
     this.#topology = topology;
     this.#context = context;
-    this.#pool = context.pool.withoutRetries();
     const ids = new Set(plan.steps.flatMap((step) => kindOf(step).changes(step, topology)));
-    const answering = topology.nodes.filter(({ view }) => view !== undefined);
-    this.#nodes = [...answering, ...outsidersOf(plan.steps, topology)].filter(({ id }) => ids.has(id));
+    const nodes = [...answeringNodes(topology), ...outsidersOf(plan.steps, topology)].filter(({ id }) =>
+      ids.has(id),
+    );
+    this.#connections = new NamedConnections(nodes, context.pool);
   }
 
   /** Lets other runs find this one until `release`. */
   async announce(): Promise<void> {
-    const command = [
-      'CLIENT',
-      'SETNAME',
-      `${familyOf(this.#plan)}:${this.#plan.operation}:${this.#context.jobId}`,
-    ];
-    const setNames = (): Promise<unknown> => Promise.all(this.#nodes.map((node) => this.#ask(node, command)));
-    this.#renewal = this.#context.clock.every(renewEveryMs, setNames);
-    await Promise.all([setNames(), this.#context.job.announce(this.#topology)]);
+    const name = `${familyOf(this.#plan)}:${this.#plan.operation}:${this.#context.jobId}`;
+    this.#connections.keepName(name);
+    await Promise.all([this.#connections.setName(name), this.#context.job.announce(this.#topology)]);
   }
 
   /** Throws a TribError ("unsafe") if another run conflicts. Returns false if the user may not look for others. */
   async refuseRivals(): Promise<boolean> {
-    const [first] = this.#nodes;
+    const [first] = this.#connections.nodes;
     if (first === undefined) return true;
     const { clock, jobId } = this.#context;
     const [rival] = await poll(() => this.#rivals(), {
@@ -87,19 +75,20 @@ export class Claim {
     });
     if (rival !== undefined) throw rival.refusal;
     if (this.#isListed) return true;
-    const listeners = await this.#ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
+    const listeners = await this.#connections.ask(first, ['PUBSUB', 'NUMSUB', jobsChannel]);
     return Array.isArray(listeners) && Number(listeners[1]) > 0;
   }
 
   release(): void {
-    this.#renewal?.cancel();
-    this.#pool.close();
+    this.#connections.close();
   }
 
   async #rivals(): Promise<Rival[]> {
     const [jobs, named] = await Promise.all([
       otherSlotJobs(this.#context, this.#topology),
-      Promise.all(this.#nodes.map((node) => this.#claimsOn(node))).then((claims) => claims.flat()),
+      Promise.all(this.#connections.nodes.map((node) => this.#claimsOn(node))).then((claims) =>
+        claims.flat(),
+      ),
     ]);
     const own = slotsOfPlan(this.#plan);
     const conflicting = jobs.filter(({ job, slots }) =>
@@ -119,8 +108,7 @@ export class Claim {
   }
 
   async #claimsOn(node: Peer): Promise<Rival[]> {
-    const list = await this.#ask(node, ['CLIENT', 'LIST']);
-    return parseClients(String(list)).flatMap(({ id, name, address }) => {
+    return (await this.#connections.clientsOn(node)).flatMap(({ id, name, address }) => {
       const [, family, operation, jobId] = /^([\w-]+):([a-z-]+):([0-9a-f]{16})$/.exec(name) ?? [];
       if (family !== familyOf(this.#plan)) return [];
       if (jobId === this.#context.jobId) this.#isListed = true;
@@ -129,11 +117,6 @@ export class Claim {
       const hint = `Nothing was changed. Wait until it ends. If its host has crashed, run CLIENT KILL ID ${id} on that node.`;
       return [{ jobId, refusal: new Conflict(message, { hint }), isSilent: true }];
     });
-  }
-
-  /** Null if the node refuses or does not answer. */
-  #ask(node: Peer, command: readonly string[]): Promise<Reply> {
-    return this.#pool.at(node).call(command, { timeoutMs: replyTimeoutMs }).catch(ifFailed(null));
   }
 }
 
