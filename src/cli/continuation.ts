@@ -1,26 +1,24 @@
 /** Finds what is left of an interrupted plan and the command line that continues it, without passwords. */
 
 import { seedsOf } from '../cluster/remedy.ts';
+import { countSlots } from '../cluster/topology.ts';
 import { commandLine } from '../core/advice.ts';
 import type { Plan, Step } from '../plan/plan.ts';
-import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { withoutSlots } from '../plan/slots-of-plan.ts';
+import { stepsOf } from '../plan/steps/kinds.ts';
+import type { SlotSet } from '../protocol/slots/slot-set.ts';
 
 /** The steps of a plan, without finished steps and moved slots. */
 export function stepsLeft(plan: Plan, moved: SlotSet, finished: ReadonlySet<number>): Step[] {
-  return plan.steps.flatMap((step, index): Step[] => {
+  return plan.steps.flatMap((step, index): Step | [] => {
     if (finished.has(index)) return [];
-    if (step.kind !== 'move-slots') return [step];
-    const left = [...SlotSet.fromRanges(step.slots)].filter((slot) => !moved.has(slot));
-    return left.length === 0 ? [] : [{ ...step, slots: rangesOf(left) }];
+    return step.kind === 'move-slots' ? (withoutSlots(step, moved) ?? []) : step;
   });
 }
 
 /** Number of slots left to move, without those in `moved`. */
 export function slotsLeft(steps: readonly Step[], moved: SlotSet): number {
-  const slots = steps.flatMap((step) =>
-    step.kind === 'move-slots' ? [...SlotSet.fromRanges(step.slots)] : [],
-  );
-  return slots.filter((slot) => !moved.has(slot)).length;
+  return countSlots(stepsOf(steps, 'move-slots').flatMap((step) => withoutSlots(step, moved)?.slots ?? []));
 }
 
 /**

@@ -9,10 +9,11 @@ import { seedsOf } from '../cluster/remedy.ts';
 import { nameOfNode, nodeById, type Topology } from '../cluster/topology.ts';
 import { advice } from '../core/advice.ts';
 import { counted } from '../core/counted.ts';
-import { rangesOf, SlotSet } from '../protocol/slots/slot-set.ts';
+import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { whyNotMoved } from './obstacles.ts';
 import { type NodeRef, nameOfRef, type Plan, type PlanOperation, type Step } from './plan.ts';
+import { withoutSlots } from './slots-of-plan.ts';
 import { kindOf } from './steps/kinds.ts';
 
 /**
@@ -34,7 +35,7 @@ export function whyStale(plan: Plan, topology: Topology): string[] {
     return [`No node of the plan is in the cluster of ${formatAddress(topology.seed)}.`];
   const settled = slotsSettledIn(plan.steps);
   const reasons = [
-    ...plan.steps.flatMap((step) => kindOf(step).whyNot(withoutSlots(step, settled), topology)),
+    ...plan.steps.flatMap((step) => kindOf(step).whyNot(unsettledPart(step, settled), topology)),
     ...promotedLeavers(plan.steps, topology),
   ];
   if (plan.operation === 'create') return [...strangers(plan, topology), ...reasons];
@@ -59,12 +60,9 @@ function slotsSettledIn(steps: readonly Step[]): SlotSet {
 }
 
 /** The step; for a move, without slots whose present owner is about to change. */
-function withoutSlots(step: Step, settled: SlotSet): Step {
+function unsettledPart(step: Step, settled: SlotSet): Step {
   if (step.kind !== 'move-slots' || settled.size === 0) return step;
-  return {
-    ...step,
-    slots: rangesOf([...SlotSet.fromRanges(step.slots)].filter((slot) => !settled.has(slot))),
-  };
+  return withoutSlots(step, settled) ?? { ...step, slots: [] };
 }
 
 /** Every node that the plan needs if none of it is done. */

@@ -6,8 +6,8 @@ import type { Topology } from '../../cluster/topology.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
 import type { Plan, PlanOperation, Step } from '../../plan/plan.ts';
-import { countMovedSlots } from '../../plan/slots-of-plan.ts';
-import { rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
+import { countMovedSlots, withoutSlots } from '../../plan/slots-of-plan.ts';
+import { SlotSet } from '../../protocol/slots/slot-set.ts';
 
 const outputs: Record<PlanOperation, () => Promise<{ output: Output }>> = {
   'acl-sync': () => import('../acl/lines.ts'),
@@ -54,11 +54,7 @@ export async function* withSlotsLeft(
   events: AsyncGenerator<TribEvent, void>,
 ): AsyncGenerator<TribEvent, void> {
   let moved = new SlotSet();
-  const restOf = (step: Step): Step => {
-    if (step.kind !== 'move-slots') return step;
-    const left = [...SlotSet.fromRanges(step.slots)].filter((slot) => !moved.has(slot));
-    return left.length === 0 ? step : { ...step, slots: rangesOf(left) };
-  };
+  const restOf = (step: Step): Step => (step.kind === 'move-slots' && withoutSlots(step, moved)) || step;
   for await (const event of events) {
     if (event.type === 'planned') {
       moved = slotsAtTarget(event.plan, event.topology);

@@ -27,7 +27,7 @@ import { runPlan } from '../../engine/run-plan.ts';
 import { outageWaitMs } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { defaultMoveOptions, type MoveOptions, type Plan, type Step } from '../../plan/plan.ts';
-import { slotsOfPlan } from '../../plan/slots-of-plan.ts';
+import { slotsOfPlan, withoutSlots } from '../../plan/slots-of-plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { askSlotFacts } from '../../survey/slot-facts.ts';
 import { survey } from '../../survey/survey.ts';
@@ -239,11 +239,9 @@ function lossNotes(topology: Topology): TribEvent[] {
  */
 function besideMoves(plan: Plan, moving: SlotSet): Plan {
   if (moving.size === 0) return plan;
-  const steps = plan.steps.flatMap((step): Step[] => {
+  const steps = plan.steps.flatMap((step): Step | [] => {
     if (step.kind === 'wait-agreement') return [];
-    if (step.kind !== 'close-on-replica') return [step];
-    const slots = [...SlotSet.fromRanges(step.slots)].filter((slot) => !moving.has(slot));
-    return slots.length === 0 ? [] : [{ ...step, slots: rangesOf(slots) }];
+    return step.kind === 'close-on-replica' ? (withoutSlots(step, moving) ?? []) : step;
   });
   return { ...plan, steps };
 }
