@@ -2,9 +2,11 @@
  * Makes the masters of a new cluster serve at once: each replicates the node that owns its slots until it reports
  * cluster_state:ok, and is then promoted. See plan/steps/activate-masters.ts for the reason.
  */
+
 import { ReplyError } from '../client/command.ts';
 import { lineIn, type NodeView } from '../cluster/topology.ts';
 import { type StepContext, waitFor } from '../context/context.ts';
+import { filterAsync } from '../core/collections.ts';
 import { TribError } from '../core/errors.ts';
 import { type NodeRef, nameOfRef } from '../plan/plan.ts';
 import type { ActivateMasters, Activation } from '../plan/steps/activate-masters.ts';
@@ -38,11 +40,6 @@ export async function activateMasters(
   const owners = masters.map(({ node }) => node);
   await Promise.all(owners.map((owner) => untilKnowsOwners(owner, owners, context)));
   return waiting.length === 0 ? 'already' : 'done';
-}
-
-async function filterAsync<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
-  const results = await Promise.all(items.map(test));
-  return items.filter((_, index) => results[index]);
 }
 
 /** Waits until the node replicates the owner of its slots and would serve clients. */

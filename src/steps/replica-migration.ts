@@ -3,6 +3,7 @@
 import { ifFailed } from '../client/command.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { joinLimits, type StepContext } from '../context/context.ts';
+import { filterAsync } from '../core/collections.ts';
 import { poll } from '../core/poll.ts';
 import type { EmptiedMember } from '../plan/hold-followers.ts';
 import type { NodeRef } from '../plan/plan.ts';
@@ -53,16 +54,11 @@ export async function askMigration(node: NodeRef, pool: ClientPool): Promise<str
 }
 
 /** The members that would follow the last slot of their shard, and let trib prevent it. */
-export async function pinnable(
-  members: readonly EmptiedMember[],
-  pool: ClientPool,
-): Promise<EmptiedMember[]> {
-  const answers = await Promise.all(
-    members.map(
-      async ({ node }) =>
-        (await askMigration(node, pool)) === 'yes' &&
-        (await probeRights(pool.at(node, 'rights'), ['config|set'], [])).length === 0,
-    ),
+export function pinnable(members: readonly EmptiedMember[], pool: ClientPool): Promise<EmptiedMember[]> {
+  return filterAsync(
+    members,
+    async ({ node }) =>
+      (await askMigration(node, pool)) === 'yes' &&
+      (await probeRights(pool.at(node, 'rights'), ['config|set'], [])).length === 0,
   );
-  return members.filter((_, index) => answers[index]);
 }

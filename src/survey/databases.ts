@@ -2,9 +2,11 @@
  * Finds the databases of a node. Valkey 9 can have several in a cluster (`cluster-databases`), but COUNTKEYSINSLOT,
  * GETKEYSINSLOT, DBSIZE and SCAN only see the selected one: code that counts, lists or moves keys must visit each.
  */
+
 import { type Command, ifThrown, type Reply } from '../client/command.ts';
 import { NoSuchDatabase } from '../client/login.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { filterAsync } from '../core/collections.ts';
 import { infoDatabases, parseInfo } from '../protocol/text/info.ts';
 
 /** Command that lists databases with keys; `databasesIn` parses the reply. */
@@ -20,12 +22,9 @@ export async function databasesOf(client: NodeClient): Promise<number[]> {
 }
 
 /** Those of the given databases that the node lacks. Throws a TribError if it does not answer. */
-export async function lackingDatabases(client: NodeClient, databases: readonly number[]): Promise<number[]> {
-  const lacks = await Promise.all(
-    databases.map(async (database) => {
-      const connecting = client.in(database).connect();
-      return connecting.then(() => false, ifThrown(NoSuchDatabase, true));
-    }),
-  );
-  return databases.filter((_, index) => lacks[index]);
+export function lackingDatabases(client: NodeClient, databases: readonly number[]): Promise<number[]> {
+  return filterAsync(databases, (database) => {
+    const connecting = client.in(database).connect();
+    return connecting.then(() => false, ifThrown(NoSuchDatabase, true));
+  });
 }

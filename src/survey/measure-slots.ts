@@ -2,10 +2,12 @@
  * Measures slots by number of keys or by memory. Memory is estimated: the mean MEMORY USAGE of some keys of the slot,
  * times its number of keys. Queries only masters and changes nothing.
  */
+
 import { type Command, type Reply, ReplyError, refusal } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { ClientPool } from '../client/pool.ts';
 import { mastersOf, type Topology } from '../cluster/topology.ts';
+import { inChunks } from '../core/collections.ts';
 import { SLOT_COUNT } from '../protocol/slots/key-slot.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { isRedirection } from '../protocol/text/server-replies.ts';
@@ -30,10 +32,9 @@ export async function measureSlots(
       if (view === undefined || view.keyCount === 0) return;
       const client = pool.at(node);
       const own = [...SlotSet.fromRanges(slots)];
-      for (const database of await databasesOf(client)) {
-        for (let at = 0; at < own.length; at += batchSlots)
-          await measureBatch(client.in(database), database, own.slice(at, at + batchSlots), unit, loads);
-      }
+      for (const database of await databasesOf(client))
+        for (const batch of inChunks(own, batchSlots))
+          await measureBatch(client.in(database), database, batch, unit, loads);
     }),
   );
   return loads;

@@ -5,7 +5,7 @@
 import type { ClientPool } from '../client/pool.ts';
 import { answeringMasters, type SlotFacts, slotsInDoubt } from '../cluster/slot-facts.ts';
 import type { ClusterNode, Topology } from '../cluster/topology.ts';
-import { getOrAdd } from '../core/collections.ts';
+import { getOrAdd, inChunks } from '../core/collections.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
 import { hasTrait } from '../protocol/text/releases.ts';
 import { versionFrom } from '../protocol/text/server-replies.ts';
@@ -63,8 +63,7 @@ async function countSlots(
   found: Map<number, number>,
 ): Promise<number> {
   let sum = 0;
-  for (let at = 0; at < slots.length; at += chunkSlots) {
-    const chunk = slots.slice(at, at + chunkSlots);
+  for (const chunk of inChunks(slots, chunkSlots)) {
     const counts = await countKeys(pool.at(node), chunk);
     for (const [index, slot] of chunk.entries()) {
       const count = counts[index] ?? 0;

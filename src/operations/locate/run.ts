@@ -2,6 +2,7 @@
 
 import { finishedWithoutMoves, type TribEvent } from '../../context/events.ts';
 import type { SeededOptions } from '../../context/options.ts';
+import { inChunks } from '../../core/collections.ts';
 import { withContext } from '../../engine/with-context.ts';
 import { locateKey } from '../../survey/key-location.ts';
 import { routerOf } from '../../survey/key-router.ts';
@@ -25,10 +26,8 @@ export function locate(options: LocateOptions): AsyncGenerator<TribEvent, void> 
     const topology = await survey(pool, seeds, { migrations: true });
     const surveyed = { topology, router: routerOf(topology), pool };
     let ok = true;
-    for (let at = 0; at < keys.length; at += keysAtOnce) {
-      const locations = keys
-        .slice(at, at + keysAtOnce)
-        .map((key) => locateKey(Buffer.from(key), database, surveyed));
+    for (const some of inChunks(keys, keysAtOnce)) {
+      const locations = some.map((key) => locateKey(Buffer.from(key), database, surveyed));
       for (const location of await Promise.all(locations)) {
         ok &&= location.error === null;
         yield { type: 'key-located', location };

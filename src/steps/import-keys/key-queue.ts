@@ -1,5 +1,7 @@
 /** Queues keys that are listed but not sent yet, by target master and database. */
+
 import type { Peer } from '../../client/peer.ts';
+import { getOrAdd } from '../../core/collections.ts';
 
 /** Keys for one or a few MIGRATE commands. */
 export interface Batch {
@@ -42,10 +44,7 @@ export class KeyQueue {
   /** Ignores keys after the end. */
   add(target: Peer, database: number, key: Buffer): void {
     if (this.#ended) return;
-    const name = `${target.id} ${database}`;
-    const lane = this.#lanes.get(name);
-    if (lane === undefined) this.#lanes.set(name, { target, database, keys: [key] });
-    else lane.keys.push(key);
+    getOrAdd(this.#lanes, `${target.id} ${database}`, () => ({ target, database, keys: [] })).keys.push(key);
     this.#count++;
   }
 

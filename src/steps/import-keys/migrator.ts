@@ -9,6 +9,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import type { Peer } from '../../client/peer.ts';
 import type { StepContext } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
+import { groupBy } from '../../core/collections.ts';
 import type { TribError } from '../../core/errors.ts';
 import { type Attempt, retry } from '../../core/poll.ts';
 import { keySlot } from '../../protocol/slots/key-slot.ts';
@@ -199,14 +200,9 @@ export class Migrator {
 
   /** Groups keys by the present owners of their slots. Keys of unassigned slots stay with the batch's target. */
   #byOwner({ target: last, database, keys }: Batch): Batch[] {
-    const groups = new Map<string, Batch & { keys: Buffer[] }>();
-    for (const key of keys) {
-      const target = this.#router.of(keySlot(key.latin1Slice())) ?? last;
-      const group = groups.get(target.id);
-      if (group === undefined) groups.set(target.id, { target, database, keys: [key] });
-      else group.keys.push(key);
-    }
-    return [...groups.values()];
+    const ownerOf = (key: Buffer): Peer => this.#router.of(keySlot(key.latin1Slice())) ?? last;
+    const groups = groupBy(keys, (key) => ownerOf(key).id);
+    return [...groups.values()].map((own) => ({ target: ownerOf(own[0]), database, keys: own }));
   }
 
   /** Returns the keys that did not fit into one MIGRATE. */
@@ -412,12 +408,9 @@ function partition(
   keys: readonly Buffer[],
   error: TribError,
 ): { readonly now: Buffer[]; readonly waits: Buffer[] } {
-  const slot = error instanceof SlotOpen ? error.slot : undefined;
-  const now: Buffer[] = [];
-  const waits: Buffer[] = [];
-  for (const key of keys) {
-    const isOfIt = slot === undefined || keySlot(key.latin1Slice()) === slot;
-    (isOfIt ? waits : now).push(key);
-  }
-  return { now, waits };
+  const groups = groupBy(
+    keys,
+    (key) => !(error instanceof SlotOpen) || keySlot(key.latin1Slice()) === error.slot,
+  );
+  return { now: groups.get(false) ?? [], waits: groups.get(true) ?? [] };
 }

@@ -1,4 +1,5 @@
 /** Starts nodes in this process on free ports, again if another program takes one before its node listens. */
+import { allEnded } from '../../core/all-ended.ts';
 import { freePorts } from '../../core/ports.ts';
 import { systemRandom } from '../../core/random.ts';
 import { NodeStartError } from '../../node/node.ts';
@@ -32,7 +33,6 @@ export async function startOnFreePorts<T extends Startable>(
 }
 
 /** If one node fails, waits until the others have started: only then can they be stopped. */
-export async function startAll(nodes: readonly Pick<Startable, 'start'>[]): Promise<void> {
-  const starts = await Promise.allSettled(nodes.map((node) => node.start()));
-  for (const start of starts) if (start.status === 'rejected') throw start.reason;
+export function startAll(nodes: readonly Pick<Startable, 'start'>[]): Promise<void> {
+  return allEnded(nodes.map((node) => node.start()));
 }
