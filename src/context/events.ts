@@ -287,6 +287,10 @@ export function warning(message: string): TribEvent {
   return { type: 'note', severity: 'warning', message };
 }
 
+export function keyProgress(of: string, done: number, total: number | null): TribEvent {
+  return { type: 'progress', of, unit: 'keys', done, total };
+}
+
 /** The last event of an operation that moves nothing. */
 export function finishedWithoutMoves(
   operation: Finished['operation'],

@@ -119,9 +119,6 @@ async function* save(plan: Plan, { savePlan }: Context): AsyncGenerator<TribEven
   if (file !== undefined) yield { type: 'plan-saved', file };
 }
 
-const rivalsUnknown: TribEvent = {
-  type: 'note',
-  severity: 'warning',
-  message:
-    'It is unknown whether another trib process changes these nodes. To let trib check that, allow CLIENT SETNAME and CLIENT LIST.',
-};
+const rivalsUnknown = warning(
+  'It is unknown whether another trib process changes these nodes. To let trib check that, allow CLIENT SETNAME and CLIENT LIST.',
+);

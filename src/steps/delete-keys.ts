@@ -1,6 +1,6 @@
 /** Deletes the keys that pass a filter with UNLINK, wherever their slots are. Running it again deletes the rest. */
 import type { StepContext } from '../context/context.ts';
-import { warning } from '../context/events.ts';
+import { keyProgress, warning } from '../context/events.ts';
 import { Conflict } from '../context/jobs/conflict.ts';
 import { allEnded } from '../core/all-ended.ts';
 import { counted } from '../core/counted.ts';
@@ -102,7 +102,7 @@ class Deletion {
     const keys = answers.filter(({ replies }) => replies[0] === 1).length;
     this.deleted += keys;
     emit({ type: 'keys-deleted', keys });
-    emit({ type: 'progress', of: 'scan', unit: 'keys', done: this.deleted, total: this.#matching });
+    emit(keyProgress('scan', this.deleted, this.#matching));
     for (const answer of answers) accepted(answer, 'UNLINK');
   }
 

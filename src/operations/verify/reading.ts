@@ -1,6 +1,7 @@
 /** Reads the data sets of a comparison through failovers, and reports the progress. */
 
 import type { Context } from '../../context/context.ts';
+import { keyProgress } from '../../context/events.ts';
 import type { DataSet } from '../../transfer/live/data-set.ts';
 import { KeyLister } from '../../transfer/live/list-keys.ts';
 import { retryOn } from '../../transfer/live/retry-unavailable.ts';
@@ -48,6 +49,6 @@ export class Reading {
     this.#reportedMs = clock.monotonicMs();
     // Each key is listed on both sides.
     const total = !this.#scope.hasPatterns ? Math.ceil(this.total / 2) : null;
-    emit({ type: 'progress', of: 'verify', unit: 'keys', done: Math.ceil(this.#done / 2), total });
+    emit(keyProgress('verify', Math.ceil(this.#done / 2), total));
   }
 }

@@ -6,6 +6,7 @@
 
 import type { NodeClient } from '../../client/node-client.ts';
 import type { StepContext } from '../../context/context.ts';
+import { keyProgress } from '../../context/events.ts';
 import { allOrStop } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { databasesOfStep, fromDbOfStep, type ImportKeys } from '../../plan/steps/import-keys.ts';
@@ -63,13 +64,9 @@ export async function importKeys(step: ImportKeys, context: StepContext): Promis
     );
     const queue = new KeyQueue();
     const progress = (): void =>
-      context.emit({
-        type: 'progress',
-        of: 'import',
-        unit: 'keys',
-        done: Math.min(keys, migrator.result.written + migrator.result.already),
-        total: keys,
-      });
+      context.emit(
+        keyProgress('import', Math.min(keys, migrator.result.written + migrator.result.already), keys),
+      );
     const send = async (_: unknown, index: number): Promise<void> => {
       const client = sources.at(source, `migrate ${index}`);
       for (;;) {

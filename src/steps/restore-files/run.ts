@@ -4,6 +4,7 @@
  */
 
 import type { StepContext } from '../../context/context.ts';
+import { keyProgress } from '../../context/events.ts';
 import { allEnded } from '../../core/all-ended.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { escapeBytes } from '../../core/escape.ts';
@@ -156,13 +157,7 @@ class Restoring {
 
   #reportProgress(): void {
     this.#reportedMs = this.#context.clock.monotonicMs();
-    this.#context.emit({
-      type: 'progress',
-      of: 'restore',
-      unit: 'keys',
-      done: this.#read,
-      total: this.#total,
-    });
+    this.#context.emit(keyProgress('restore', this.#read, this.#total));
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { NoSuchDatabase } from '../../client/login.ts';
 import type { Context } from '../../context/context.ts';
+import { keyProgress } from '../../context/events.ts';
 import { TribError } from '../../core/errors.ts';
 import { interleave } from '../../core/interleave.ts';
 import type { KeyFilter } from '../../core/key-filter.ts';
@@ -99,13 +100,7 @@ export class KeyScan {
     if (clock.monotonicMs() - this.#reportedMs < reportEveryMs) return;
     this.#reportedMs = clock.monotonicMs();
     const done = this.#listers.reduce((sum, { scanned }) => sum + scanned, 0);
-    emit({
-      type: 'progress',
-      of: 'scan',
-      unit: 'keys',
-      done: Math.min(done, this.#total),
-      total: this.#total,
-    });
+    emit(keyProgress('scan', Math.min(done, this.#total), this.#total));
   }
 }
 
