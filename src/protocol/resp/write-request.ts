@@ -3,8 +3,8 @@
  * replicas and the append only file. Source: the RESP specification; Redis aof.c catAppendOnlyGenericCommand.
  */
 
-const ARRAY = 42;
-const BULK = 36;
+export const ARRAY = 42;
+export const BULK = 36;
 const CR = 13;
 const LF = 10;
 const ZERO = 48;
@@ -14,7 +14,7 @@ const MAX_HEADER_BYTES = 16;
 const SHORT_LENGTH = 16;
 
 /** Writes "*3" or "$12" with the line end, and returns the offset after it. */
-function writeHeader(bytes: Buffer, start: number, mark: number, count: number): number {
+export function writeHeader(bytes: Buffer, start: number, mark: number, count: number): number {
   let at = start;
   bytes[at++] = mark;
   if (count < 10) {
@@ -26,9 +26,22 @@ function writeHeader(bytes: Buffer, start: number, mark: number, count: number):
     const text = String(count);
     for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
   }
-  bytes[at++] = CR;
-  bytes[at++] = LF;
-  return at;
+  return endLine(bytes, at);
+}
+
+/** Writes a latin1 string with its header, and returns the offset after it. */
+export function writeBulk(bytes: Buffer, start: number, text: string): number {
+  const { length } = text;
+  const at = writeHeader(bytes, start, BULK, length);
+  if (length <= SHORT_LENGTH) for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
+  else bytes.latin1Write(text, at, length);
+  return endLine(bytes, at + length);
+}
+
+export function endLine(bytes: Buffer, at: number): number {
+  bytes[at] = CR;
+  bytes[at + 1] = LF;
+  return at + 2;
 }
 
 /** Upper bound of the encoded size. */
@@ -41,15 +54,6 @@ export function requestBoundBytes(argv: readonly string[]): number {
 /** Writes a request of latin1 strings at `start` and returns the offset after it. The buffer must have enough room. */
 export function writeRequest(bytes: Buffer, start: number, argv: readonly string[]): number {
   let at = writeHeader(bytes, start, ARRAY, argv.length);
-  for (let i = 0; i < argv.length; i++) {
-    const arg = argv[i] as string;
-    const length = arg.length;
-    at = writeHeader(bytes, at, BULK, length);
-    if (length <= SHORT_LENGTH) for (let j = 0; j < length; j++) bytes[at + j] = arg.charCodeAt(j);
-    else bytes.latin1Write(arg, at, length);
-    at += length;
-    bytes[at++] = CR;
-    bytes[at++] = LF;
-  }
+  for (let i = 0; i < argv.length; i++) at = writeBulk(bytes, at, argv[i] as string);
   return at;
 }

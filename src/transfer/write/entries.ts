@@ -2,9 +2,11 @@
  * Encodes the commands that write keys. Writes them straight into one buffer: an array and a payload for each key
  * would take longer than the server needs to execute them. Pure.
  */
+
 import type { EncodedCommands } from '../../client/command.ts';
 import { objectFor } from '../../protocol/rdb/older-formats.ts';
 import { payloadBytes, writePayload } from '../../protocol/rdb/raw-object.ts';
+import { ARRAY, BULK, endLine, writeBulk, writeHeader } from '../../protocol/resp/write-request.ts';
 import { takesRestoreOptions } from '../../protocol/text/server-replies.ts';
 import type { Copy } from '../copy-difference.ts';
 
@@ -87,16 +89,16 @@ export function encodeEntries(
   let at = 0;
   for (const entry of entries) {
     const { key, object, expireAtMs } = entry;
-    if (asking) at = writeWord('ASKING', into, writeLength(ARRAY, 1, into, at));
+    if (asking) at = writeBulk(into, writeHeader(into, at, ARRAY, 1), 'ASKING');
     const options = takesOptions ? optionsOf(entry) : noWords;
-    at = writeLength(ARRAY, object === undefined ? 2 : (replace ? 5 : 4) + options.length, into, at);
-    at = writeWord(key, into, writeWord(commandOf(entry), into, at));
+    at = writeHeader(into, at, ARRAY, object === undefined ? 2 : (replace ? 5 : 4) + options.length);
+    at = writeBulk(into, writeBulk(into, at, commandOf(entry)), key);
     if (object === undefined) continue;
     const ttl = ttlOf(expireAtMs, takesOptions, nowMs);
-    at = writeLength(BULK, payloadBytes(object), into, writeWord(ttl, into, at));
+    at = writeHeader(into, writeBulk(into, at, ttl), BULK, payloadBytes(object));
     at = endLine(into, writePayload(object, into, at));
-    for (const word of options) at = writeWord(word, into, at);
-    if (replace) at = writeWord('REPLACE', into, at);
+    for (const word of options) at = writeBulk(into, at, word);
+    if (replace) at = writeBulk(into, at, 'REPLACE');
   }
   return { name: 'RESTORE', length: entries.length * (asking ? 2 : 1), bytes: into.subarray(0, at) };
 }
@@ -111,31 +113,4 @@ function optionsOf({ expireAtMs, idleSeconds = -1, frequency = -1 }: Entry): rea
   const usage =
     frequency >= 0 ? ['FREQ', `${frequency}`] : idleSeconds >= 0 ? ['IDLETIME', `${idleSeconds}`] : noWords;
   return expireAtMs === -1 ? usage : ['ABSTTL', ...usage];
-}
-
-const ARRAY = 0x2a;
-const BULK = 0x24;
-const ZERO = 0x30;
-
-// These return the offset after what they wrote.
-
-function writeWord(text: string, into: Buffer, start: number): number {
-  let at = writeLength(BULK, text.length, into, start);
-  for (let index = 0; index < text.length; index++) into[at++] = text.charCodeAt(index);
-  return endLine(into, at);
-}
-
-function writeLength(type: number, length: number, into: Buffer, start: number): number {
-  into[start] = type;
-  let end = start + 2;
-  for (let limit = 10; limit <= length; limit *= 10) end++;
-  for (let at = end - 1, left = length; at > start; at--, left = (left / 10) | 0)
-    into[at] = ZERO + (left % 10);
-  return endLine(into, end);
-}
-
-function endLine(into: Buffer, at: number): number {
-  into[at] = 13;
-  into[at + 1] = 10;
-  return at + 2;
 }
