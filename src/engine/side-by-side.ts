@@ -2,9 +2,9 @@
  * Schedules steps in which one node sends keys to another: each starts as soon as no running step conflicts with it.
  *
  * With MIGRATE, a node sends to one target at a time and never sends and receives at once: slots open in both
- * directions confuse clients, and two servers that MIGRATE to each other block until the timeout of MIGRATE. Atomic
- * migrations have no such limits, but a server refuses them while it has open slots, and Redis takes part in only
- * one at a time.
+ * directions confuse clients, and two servers that MIGRATE to each other block until the timeout of MIGRATE. A node
+ * may send atomic migrations to several targets, but a server refuses them while it has open slots, and Redis takes part
+ * in only one at a time.
  */
 
 import type { StepContext, Turn } from '../context/context.ts';
@@ -82,6 +82,7 @@ function conflictsWith(running: Entry, next: Entry): boolean {
   const ways = [running.way, next.way];
   const shareNode = [a.source.id, a.target.id].some((id) => id === b.source.id || id === b.target.id);
   if (ways.includes('exclusive')) return shareNode;
-  if (ways.includes('atomic')) return shareNode && ways.includes('migrate');
-  return a.source.id === b.source.id || a.source.id === b.target.id || a.target.id === b.source.id;
+  // A master that takes slots gets a new epoch, which could beat the claim of the target to which it gives others.
+  if (a.source.id === b.target.id || a.target.id === b.source.id) return true;
+  return ways.includes('atomic') ? shareNode && ways.includes('migrate') : a.source.id === b.source.id;
 }

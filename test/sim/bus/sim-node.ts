@@ -67,6 +67,7 @@ export class SimNode extends MachineHost {
       blacklistMs: 60_000,
       followsOpenSlots: true,
       gossipsForgotten: true,
+      announcesEpochs: true,
       manualFailoverMs: 5000,
       followsPlainPort: false,
       requireFullCoverage: true,

@@ -34,6 +34,8 @@ export interface BusSettings {
   readonly blacklistMs: number;
   /** CLUSTER FORGET reaches the other nodes by gossip, since Redis 7.2. */
   readonly gossipsForgotten: boolean;
+  /** A new config epoch is broadcast at once, since Valkey 8.1 and Redis 8.4. */
+  readonly announcesEpochs: boolean;
   /** Replicas have the open slots of their master, since Valkey 8. */
   readonly followsOpenSlots: boolean;
   /** Time limit of CLUSTER FAILOVER. */

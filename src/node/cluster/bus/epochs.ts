@@ -33,4 +33,6 @@ function takeNextEpoch(core: BusCore): void {
   core.state.currentEpoch++;
   core.state.myself.configEpoch = core.state.currentEpoch;
   core.saveSoon('synced');
+  // The target of a migration must know the epoch of its source to claim the slots with a greater one.
+  if (core.settings.announcesEpochs) core.announceSoon();
 }

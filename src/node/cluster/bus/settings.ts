@@ -67,6 +67,7 @@ export function settingsOf(parts: ClusteredNode): BusSettings {
     },
     followsOpenSlots: parts.commands.has('valkey-8.0.0'),
     gossipsForgotten: parts.commands.answersAs('7.2.0'),
+    announcesEpochs: parts.commands.has('8.4.0,valkey-8.1.0'),
     get manualFailoverMs() {
       return config.number('cluster-manual-failover-timeout');
     },
