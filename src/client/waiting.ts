@@ -51,11 +51,13 @@ export class Waiting {
       wait.lastMs = nowMs;
       this.#waits.set(name, wait);
       const waitedMs = nowMs - wait.sinceMs;
-      if (waitedMs >= Math.min(limitMs, timeoutMs) || signal.aborted) return answer;
-      if (waitedMs >= reportAfterMs && !wait.isReported) {
+      const isOver = waitedMs >= Math.min(limitMs, timeoutMs) || signal.aborted;
+      // A caller that does not wait at all asks again by itself.
+      if (waitedMs >= reportAfterMs && !wait.isReported && (!isOver || limitMs === 0)) {
         wait.isReported = true;
         onWait(node, refusal.state === 'busy' ? 'it is busy with a script' : 'it is loading its data');
       }
+      if (isOver) return answer;
       await delay(clock, Math.min(Math.ceil(5 + waitedMs / 4), longestPauseMs));
     }
   }
