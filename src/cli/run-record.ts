@@ -10,6 +10,7 @@ import { TribError } from '../core/errors.ts';
 import type { Plan, Step } from '../plan/plan.ts';
 import { isBlank } from '../plan/steps/step-kind.ts';
 import { SlotSet } from '../protocol/slots/slot-set.ts';
+import { AtomicMigrationFailed } from '../steps/move-slots/atomic-failure.ts';
 import { MoveStopped } from '../steps/move-slots/stop.ts';
 import { KeysDiffer } from '../transfer/keys-differ.ts';
 import { KeysStay } from '../transfer/stuck-slot.ts';
@@ -39,7 +40,8 @@ function isOutdated(error: unknown): boolean {
 
 /** A move that could still ask both masters has said which slots are open. */
 function namesOpenSlots(error: unknown): boolean {
-  if (error instanceof MoveStopped || error instanceof KeysDiffer || error instanceof KeysStay) return true;
+  if ([MoveStopped, KeysDiffer, KeysStay, AtomicMigrationFailed].some((kind) => error instanceof kind))
+    return true;
   return error instanceof Error && namesOpenSlots(error.cause);
 }
 
