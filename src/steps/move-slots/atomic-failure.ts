@@ -3,7 +3,6 @@
  * whether MIGRATE can be used instead.
  */
 
-import type { NodeClient } from '../../client/node-client.ts';
 import { advice } from '../../core/advice.ts';
 import { listOf } from '../../core/counted.ts';
 import { TribError } from '../../core/errors.ts';
@@ -33,6 +32,8 @@ interface Failure {
   readonly advice: string;
   /** True if the slots are closed, the source has all keys, and the cause does not affect MIGRATE. */
   readonly allowsMigrate: boolean;
+  /** An end ran a long script meanwhile, and Valkey gives up at the first BUSY. */
+  readonly wasBusy?: boolean;
 }
 
 export class AtomicMigrationFailed extends TribError {
@@ -123,26 +124,40 @@ export async function refuseOtherFormat(ends: Ends, slots: readonly SlotRange[])
   });
 }
 
-/** How often the node closed a connection because its output buffer exceeded the limit. */
-export async function bufferOverruns(client: NodeClient): Promise<number> {
-  const info = await client.info('stats');
-  return infoNumber(info, 'client_output_buffer_limit_disconnections') ?? 0;
+/** Counters for causes that the message of a failed migration does not name. */
+export interface Mishaps {
+  /** Connections that the source closed because their output buffer exceeded the limit. */
+  readonly overruns: number;
+  /** Changes when an end refuses a command because it runs a script. */
+  readonly busy: string;
 }
 
-/**
- * The error for a migration that failed by itself. `other`: the same migration as listed by the other node;
- * `overruns`: how many output buffers of the source exceeded their limit meanwhile.
- */
+export async function askMishaps({ source, target }: Ends): Promise<Mishaps> {
+  const [stats, ...errors] = await Promise.all([
+    source.info('stats'),
+    source.info('errorstats'),
+    target.info('errorstats'),
+  ]);
+  return {
+    overruns: infoNumber(stats, 'client_output_buffer_limit_disconnections') ?? 0,
+    busy: errors.map((info) => info.get('errorstat_BUSY')).join(),
+  };
+}
+
+/** The error for a migration that failed by itself. `other`: the same migration as listed by the other node. */
 export function explainFailure(
   ends: Ends,
   { message, state, slots }: SlotMigration,
   other: SlotMigration | undefined,
-  overruns: number,
+  before: Mishaps,
+  after: Mishaps,
 ): AtomicMigrationFailed {
-  if (!hidesCause(message)) return migrationFailure(ends, slots, message === '' ? state : message);
+  const failure = (said: string) =>
+    migrationFailure(ends, slots, said, { wasBusy: after.busy !== before.busy });
+  if (!hidesCause(message)) return failure(message === '' ? state : message);
   if (other !== undefined && other.message !== '' && !hidesCause(other.message))
-    return migrationFailure(ends, slots, `${formatAddress(ends.target.address)} reports: ${other.message}`);
-  if (overruns === 0) return migrationFailure(ends, slots, message);
+    return failure(`${formatAddress(ends.target.address)} reports: ${other.message}`);
+  if (after.overruns === before.overruns) return failure(message);
   return migrationFailure(ends, slots, 'its output buffer for the target exceeded the limit', {
     advice: 'Increase client-output-buffer-limit for replicas, or move slots when clients write less.',
   });

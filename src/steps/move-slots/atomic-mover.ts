@@ -23,8 +23,9 @@ import {
 import { fetchNodes, ownsAll } from '../../survey/cluster-nodes.ts';
 import type { Dialect } from './atomic-dialects.ts';
 import {
-  bufferOverruns,
+  askMishaps,
   explainFailure,
+  type Mishaps,
   migrationDenied,
   migrationFailure,
   refuseOtherDatabases,
@@ -50,7 +51,7 @@ export class AtomicMover {
   /** Keys in the slots of the whole move, and of finished migrations. */
   readonly #keys = { total: 0, moved: 0 };
   #lastProgress = '';
-  #overruns = 0;
+  #mishaps: Mishaps = { overruns: 0, busy: '' };
   /** Set when the target cannot take all keys of the running migration, which is then cancelled. */
   #obstacle: TribError | undefined;
   readonly #errors: ImportErrors;
@@ -74,7 +75,7 @@ export class AtomicMover {
   async start(slots: readonly SlotRange[]): Promise<SlotMigration> {
     if (this.#dialect.brand === 'valkey') {
       await refuseOtherDatabases(this.#ends, slots);
-      this.#overruns = await bufferOverruns(this.#ends.source);
+      this.#mishaps = await askMishaps(this.#ends);
     }
     await refuseOtherFormat(this.#ends, slots);
     const obstacle = await this.#errors.begin(slots);
@@ -245,9 +246,9 @@ export class AtomicMover {
     }
     if (this.#dialect.starter === 'target') return migrationFailure(this.#ends, ended.slots, said);
     await this.untilTargetIsClean(SlotSet.fromRanges(ended.slots));
-    const [reply, overruns] = await Promise.all([this.#listAt(target), bufferOverruns(source)]);
+    const [reply, mishaps] = await Promise.all([this.#listAt(target), askMishaps(this.#ends)]);
     const other = parseMigrations(this.#dialect.brand, reply).find(({ id }) => id === ended.id);
-    return explainFailure(this.#ends, ended, other, overruns - this.#overruns);
+    return explainFailure(this.#ends, ended, other, this.#mishaps, mishaps);
   }
 
   /** True if the target reports that it owns the slots. */

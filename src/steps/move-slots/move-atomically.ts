@@ -14,7 +14,7 @@ import { retry } from '../../core/poll.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoKeyCount, infoNumber, parseInfo } from '../../protocol/text/info.ts';
+import { infoKeyCount, infoNumber } from '../../protocol/text/info.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { disagreesAboutOwner } from '../../protocol/text/server-replies.ts';
 import type { SlotMigration } from '../../protocol/text/slot-migrations.ts';
@@ -105,7 +105,9 @@ export async function moveAtomically(
     const portion = firstPortion(left, bytesOf, Math.min(bytesAtOnce, busyBytes / leftToOthers), maxRanges);
     const run = (): Promise<void> =>
       withSpotCheck(ends, new Map(portion.map((slot) => [slot, keys.get(slot) ?? 0])), context, () =>
-        whenTargetAgrees(context, async () => finish(await mover.start(rangesOf(portion)))),
+        whenBothAreReady(context, async () => {
+          if (!context.signal.aborted) await finish(await mover.start(rangesOf(portion)));
+        }),
       );
     // A small migration mostly waits for timers of the servers.
     const weight = Math.min(1, sum(portion.map(bytesOf)) / leastBytesAtOnce);
@@ -133,15 +135,9 @@ export function fallBackToMigrate(error: AtomicMigrationFailed, context: StepCon
 }
 
 async function askSizes(source: NodeClient): Promise<{ dataBytes: number; bytesOfKey: number }> {
-  const [memory, keyspace] = await source.callAllOrFail(
-    [
-      ['INFO', 'memory'],
-      ['INFO', 'keyspace'],
-    ],
-    { repeatable: true },
-  );
-  const dataBytes = infoNumber(parseInfo(String(memory)), 'used_memory_dataset') ?? 0;
-  return { dataBytes, bytesOfKey: dataBytes / Math.max(1, infoKeyCount(parseInfo(String(keyspace)))) };
+  const [memory, keyspace] = await Promise.all([source.info('memory'), source.info('keyspace')]);
+  const dataBytes = infoNumber(memory, 'used_memory_dataset') ?? 0;
+  return { dataBytes, bytesOfKey: dataBytes / Math.max(1, infoKeyCount(keyspace)) };
 }
 
 /** The first slots for one migration, at least one. */
@@ -163,11 +159,23 @@ function firstPortion(
   return portion;
 }
 
-/** Retries while the target does not know of an earlier change of owners yet. */
-function whenTargetAgrees({ clock }: StepContext, migrate: () => Promise<void>): Promise<void> {
+/** Retries while the target does not know of an earlier change of owners yet, and after an end was busy. */
+function whenBothAreReady(
+  { clock, joinTimeoutMs }: StepContext,
+  migrate: () => Promise<void>,
+): Promise<void> {
   const isEarly = (error: unknown): error is AtomicMigrationFailed =>
-    error instanceof AtomicMigrationFailed && disagreesAboutOwner(error.failure.reason);
-  return retry(migrate, { clock, timeoutMs: gossipMs, pauseMs: gossipPauseMs, isTemporary: isEarly });
+    error instanceof AtomicMigrationFailed &&
+    error.failure.allowsMigrate &&
+    (error.failure.wasBusy === true || disagreesAboutOwner(error.failure.reason));
+  const timeoutMs = ({ failure }: AtomicMigrationFailed) => (failure.wasBusy ? joinTimeoutMs : gossipMs);
+  return retry(migrate, {
+    clock,
+    timeoutMs,
+    triesAfterTimeout: true,
+    pauseMs: gossipPauseMs,
+    isTemporary: isEarly,
+  });
 }
 
 /** Cancels a migration to a failed master. Throws a TribError ("unsafe") for any other. */

@@ -64,7 +64,7 @@ export async function lookAtTraffic(
 ): Promise<void> {
   const questions = ['commandstats', 'stats'].map((section) => ['INFO', section]);
   const ask = async (replica: NodeClient): Promise<void> => {
-    const replies = await replica.pipeline(questions).catch(ifFailed([]));
+    const replies = await replica.pipeline(questions, { repeatable: true }).catch(ifFailed([]));
     if (hasServedReads(parseInfo(replies.join('\n')))) pace?.throttle.noteReaders(source);
   };
   const asking = Promise.all(sourceReplicas.map(ask));

@@ -8,7 +8,6 @@ import { TribError } from '../../core/errors.ts';
 import type { MoveSlots } from '../../plan/plan.ts';
 import { formatRanges, rangesOf, SlotSet } from '../../protocol/slots/slot-set.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { parseInfo } from '../../protocol/text/info.ts';
 import { replicatesSetSlot } from '../../protocol/text/server-replies.ts';
 import { fetchOwnNode, isMaster } from '../../survey/cluster-nodes.ts';
 import { countKeys } from '../../survey/slot-keys.ts';
@@ -40,7 +39,7 @@ async function closeUntouched(
   const [giver, taker, info] = await Promise.all([
     fetchOwnNode(source),
     fetchOwnNode(target),
-    target.callOrFail(['INFO', 'server']),
+    target.info('server'),
   ]);
   if (!isMaster(giver) || !isMaster(taker)) return undefined;
   const [planned, owned] = [SlotSet.fromRanges(step.slots), SlotSet.fromRanges(giver.slots)];
@@ -50,8 +49,7 @@ async function closeUntouched(
   // A promoted replica has the slots of the source, although that is still a master.
   if (taker.importing.some(({ slot }) => planned.has(slot) && !owned.has(slot))) return undefined;
   const isBlocked =
-    error instanceof SetSlotNotReplicated ||
-    (error instanceof ReplicasBehind && replicatesSetSlot(parseInfo(String(info))));
+    error instanceof SetSlotNotReplicated || (error instanceof ReplicasBehind && replicatesSetSlot(info));
   if (isBlocked) return open;
   // The target has taken these, but the source was not told.
   const taken = SlotSet.fromRanges(taker.slots);
