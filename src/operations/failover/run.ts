@@ -64,12 +64,15 @@ async function untilHandoverPossible(
   if ('way' in request && request.way !== 'manual') return topology;
   const id =
     'replicaId' in request ? (await nodeNamed(context.pool, topology, request.replicaId)).id : undefined;
-  const whyUnsettled = (now: Topology, elapsedMs: number): string[] =>
-    copiesUnderWay(
-      now,
-      now.nodes.filter((node) => id === undefined || node.id === id),
-      elapsedMs,
-    );
+  // A survey may ask the replica before its copy and the master after it, so a link that is down gets time after each copy.
+  let [copiedMs, surveyBeganMs] = [0, 0];
+  const whyUnsettled = (now: Topology, elapsedMs: number): string[] => {
+    const replicas = now.nodes.filter((node) => id === undefined || node.id === id);
+    const reasons = copiesUnderWay(now, replicas, surveyBeganMs - copiedMs);
+    if (copiesUnderWay(now, replicas).length > 0) copiedMs = elapsedMs;
+    surveyBeganMs = elapsedMs;
+    return reasons;
+  };
   const mustWait = topology.nodes.some(isPutOff) || whyUnsettled(topology, 0).length > 0;
   return mustWait ? surveySettled(context, context.seeds, { whyUnsettled }) : topology;
 }

@@ -3,10 +3,18 @@
  * its result. Source: Redis cluster.c clusterHandleManualFailover.
  */
 
-import { ifFailed, isTemporary, ReplyError, refusal } from '../../client/command.ts';
+import {
+  ConnectionBroke,
+  ifFailed,
+  ifThrown,
+  isTemporary,
+  ReplyError,
+  refusal,
+} from '../../client/command.ts';
 import { isFailing } from '../../cluster/merge.ts';
 import type { NodeView } from '../../cluster/topology.ts';
 import { joinLimits, type StepContext, stillWaiting } from '../../context/context.ts';
+import { note } from '../../context/events.ts';
 import { advice } from '../../core/advice.ts';
 import { Interrupted, TribError } from '../../core/errors.ts';
 import { type Attempt, poll } from '../../core/poll.ts';
@@ -26,6 +34,8 @@ import { untilRejoinDelayEnds } from './rejoin-delay.ts';
  * A server gives up a manual failover after 5 s; elections take slightly longer. A busy server gets a second attempt.
  */
 const attemptMs = 7000;
+/** A failover takes less unless something holds it up. */
+const usualMs = 1000;
 /** A new replica is known everywhere within half a node timeout; MEET speeds this up. */
 const knownWithinMs = 5000;
 
@@ -122,8 +132,13 @@ async function sendFailover(node: NodeRef, way: FailoverWay, context: StepContex
   const { pool, clock } = context;
   const command = ['CLUSTER', 'FAILOVER', ...(way === 'manual' ? [] : [way.toUpperCase()])];
   const send = async ({ count, renew }: Attempt) => {
-    const [reply] = await pool.at(node).pipeline([command]);
+    const [reply] = await pool.at(node).pipeline([command]).catch(ifThrown(ConnectionBroke, []));
     if (count === 1) renew();
+    // The reply was lost. A second command would abandon an election that the first has started.
+    if (reply === undefined) {
+      const isPromoted = async () => isServing(await askNode(pool, node));
+      return { reply, isEarly: !(await poll(isPromoted, { clock, timeoutMs: usualMs })) };
+    }
     const isAway = reply instanceof ReplyError && isMasterAway(reply.message);
     return { reply, isEarly: isAway && (await askNode(pool, node)).masterLinkUp === true };
   };
@@ -198,7 +213,15 @@ async function untilPromoted(
     stillWaiting(context, `${name} is not a master yet: ${reason}`);
     return reason;
   };
-  await poll(whyNot, { ...joinLimits(context), timeoutMs, until: (reason) => reason === undefined, giveUp });
+  let isTold = false;
+  await poll(whyNot, {
+    ...{ ...joinLimits(context), timeoutMs, giveUp },
+    until: (reason) => reason === undefined,
+    onWait: (reason, { elapsedMs }) => {
+      if (!isTold && elapsedMs > usualMs) context.emit(note(`Waiting until ${name} is a master: ${reason}.`));
+      isTold = elapsedMs > usualMs;
+    },
+  });
 }
 
 const noVotes = 'its master has not handed over, or the other masters have not voted for it';
