@@ -16,8 +16,16 @@ import { type NodeRef, type PlainPlan, plainPlan, refTo, type Step } from '../..
 import { functionSteps, type Newcomer, refuseNewcomer } from '../add-node/plan.ts';
 import { leavingSteps, othersThatAnswer, refuseLoss, seedBeside } from '../del-node/plan.ts';
 
-/** Throws a TribError ("unsafe") if the new node is not empty, or if data would be lost with the old one. */
-export function planReplaceNode(topology: Topology, newcomer: Newcomer, oldId: string): PlainPlan {
+/**
+ * `canPin`: trib may switch off the replica migration of the new node. Throws a TribError ("unsafe") if that node is not
+ * empty, or if data would be lost with the old one.
+ */
+export function planReplaceNode(
+  topology: Topology,
+  newcomer: Newcomer,
+  oldId: string,
+  canPin = false,
+): PlainPlan {
   const old = nodeById(topology, oldId);
   if (old === undefined) throw new TribError('usage', `[ERR] No such node ID ${oldId}`);
   refuseNewMembers(topology, 'replacing a node', old.id);
@@ -27,7 +35,12 @@ export function planReplaceNode(topology: Topology, newcomer: Newcomer, oldId: s
   const node = refTo(newcomer.node);
   const staying = [...othersThatAnswer(topology, old).map(refTo), node];
   const joining: Step = { kind: 'join', node, members };
+  const around = (allow: boolean): Step[] =>
+    canPin && wouldMigrate(topology, old)
+      ? [{ kind: 'replica-migration', node, allow, emptiedId: old.id, replaces: true }]
+      : [];
   const steps: Step[] = [
+    ...around(false),
     ...(old.role === 'replica'
       ? [joining, ...followingSteps(topology, old, node)]
       : old.slotCount > 0
@@ -36,8 +49,18 @@ export function planReplaceNode(topology: Topology, newcomer: Newcomer, oldId: s
     { kind: 'wait-agreement', nodes: staying, roles: true },
     ...(old.role === 'master' ? replicaSteps(topology, old, node) : []),
     ...leavingSteps(topology, old, newcomer.node),
+    ...around(true),
   ];
   return plainPlan('replace-node', seedBeside(topology, old), steps);
+}
+
+/** With the new node the shard has a spare replica, which the cluster gives to a master that has none. */
+function wouldMigrate(topology: Topology, old: ClusterNode): boolean {
+  const hasReplica = (id: string) => replicasOf(topology, id).some(({ view }) => view !== undefined);
+  return (
+    hasReplica(old.masterId ?? old.id) &&
+    topology.nodes.some(({ id, slotCount }) => slotCount > 0 && !hasReplica(id))
+  );
 }
 
 /** The new replica synchronizes before the old one leaves. */

@@ -7,7 +7,9 @@ import type { SeededOptions } from '../../context/options.ts';
 import { runPlan } from '../../engine/run-plan.ts';
 import { surveySettled } from '../../engine/settle.ts';
 import { withContext } from '../../engine/with-context.ts';
+import { refTo } from '../../plan/plan.ts';
 import type { Address } from '../../protocol/text/addresses.ts';
+import { pinnable } from '../../steps/replica-migration.ts';
 import { nodeNamed } from '../../survey/named-node.ts';
 import { surveyNewcomer } from '../add-node/newcomer.ts';
 import { planReplaceNode } from './plan.ts';
@@ -28,7 +30,8 @@ export function replaceNode(options: ReplaceNodeOptions): AsyncGenerator<TribEve
     yield { type: 'checked', topology, findings: findProblems(topology) };
     const { id: oldId } = await nodeNamed(context.pool, topology, options.oldId(topology));
     const newcomer = await surveyNewcomer(context.pool, options.newNode);
-    const plan = planReplaceNode(topology, newcomer, oldId);
+    const pinned = await pinnable([{ node: refTo(newcomer.node), emptiedId: oldId }], context.pool);
+    const plan = planReplaceNode(topology, newcomer, oldId, pinned.length > 0);
     yield yield* runPlan(plan, topology, context);
   });
 }

@@ -15,14 +15,22 @@ export interface ReplicaMigration {
    * exactly this node, and the plan can continue without it. Otherwise it means the master of a shard, which must stay one.
    */
   readonly emptiedId?: string;
+  /** The node replaces the one of `emptiedId`, and must not move to a master without replicas meanwhile. */
+  readonly replaces?: boolean;
 }
 
 export const replicaMigrationKind: StepKind<ReplicaMigration> = {
-  schema: ({ node, flag, text }) => ({ node, allow: flag, emptiedId: v.optional(text) }),
-  describe({ node, allow, emptiedId = node.id }) {
+  schema: ({ node, flag, text }) => ({
+    node,
+    allow: flag,
+    emptiedId: v.optional(text),
+    replaces: v.optional(flag),
+  }),
+  describe({ node, allow, emptiedId = node.id, replaces }) {
     const setting = `cluster-allow-replica-migration of ${nameOfRef(node)}`;
     if (allow) return `set ${setting} back to yes`;
-    const effect = emptiedId === node.id ? 'stays a master' : 'does not follow the last slot of its master';
+    const ofReplica = replaces ? 'stays in its shard' : 'does not follow the last slot of its master';
+    const effect = emptiedId === node.id ? 'stays a master' : ofReplica;
     return `set ${setting} to no temporarily, so that it ${effect}`;
   },
   needs: ({ node, emptiedId }) => (emptiedId === undefined ? [node] : []),
