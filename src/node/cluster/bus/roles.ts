@@ -23,6 +23,9 @@ export function followMaster(core: BusCore, master: ClusterNode): void {
     myself.mark(nodeFlag.replica, true);
     // Only newer masters tell their replicas about open slots.
     if (!core.settings.followsOpenSlots || !master.has(nodeFlag.lightPublish)) state.closeAllSlots();
+    // Its successor has closed these as a replica, so no SETSLOT will follow.
+    for (const [slot, target] of state.migrating)
+      if (state.owner(slot) === target) state.migrating.delete(slot);
   } else if (myself.master !== undefined) {
     if (myself.master !== master) releaseSlotsOf(state, myself.master);
     state.detachReplica(myself.master, myself);
