@@ -59,12 +59,45 @@ export class MachineSimulation<Host> {
     this.random = seededRandom(seed);
   }
 
+  chance(share: number): boolean {
+    return this.random.below(1_000_000) < share * 1_000_000;
+  }
+
+  any<Item>(items: readonly Item[]): Item | undefined {
+    return items[this.random.below(Math.max(items.length, 1))];
+  }
+
+  /** Partitions the network between these hosts and all others. `isOneWay`: they still receive. */
+  partition(group: readonly Host[], isOneWay = false): void {
+    this.isCut = (from, to) => (group.includes(from) ? !group.includes(to) : !isOneWay && group.includes(to));
+  }
+
+  /** Cuts off about one of the hosts, or many. */
+  cutAtRandom<Some extends Host>(hosts: readonly Some[]): { group: Some[]; isOneWay: boolean } {
+    const share = this.chance(0.5) ? 1 / hosts.length : 0.4;
+    const group = hosts.filter(() => this.chance(share));
+    const isOneWay = this.chance(0.3);
+    this.partition(group, isOneWay);
+    return { group, isOneWay };
+  }
+
   heal(): void {
     this.isCut = () => false;
   }
 
   run(durationMs: number): void {
     this.clock.run(durationMs);
+  }
+
+  /** Runs until `condition` holds. Throws an error with `what` after `limitMs`. */
+  runUntil(condition: () => boolean, what: string, limitMs = 120_000): void {
+    if (!this.clock.run(limitMs, condition))
+      throw new Error(`timeout after ${limitMs} simulated ms: ${what}\n${this.describe()}`);
+  }
+
+  /** The state, for error messages. */
+  describe(): string {
+    return '';
   }
 
   delayMs(): number {

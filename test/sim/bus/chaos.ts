@@ -156,12 +156,12 @@ class Chaos {
   run(): ChaosReport {
     const simulation = this.#simulation;
     const writer = simulation.clock.every(20, () => {
-      if (this.#any(simulation.nodes)?.write(this.#write)) this.#write++;
+      if (simulation.any(simulation.nodes)?.write(this.#write)) this.#write++;
     });
-    simulation.crashesAtSave = this.#chance(0.5) ? 0.03 : 0;
-    for (let events = 8 + this.#below(16); events > 0; events--) {
+    simulation.crashesAtSave = simulation.chance(0.5) ? 0.03 : 0;
+    for (let events = 8 + simulation.random.below(16); events > 0; events--) {
       this.#fail();
-      simulation.run(this.#below(this.#chance(0.3) ? 200 : 2500));
+      simulation.run(simulation.random.below(simulation.chance(0.3) ? 200 : 2500));
     }
     this.#heal();
     const healedInMs = untilSettled(simulation, HEALING_LIMIT_MS);
@@ -178,47 +178,39 @@ class Chaos {
     };
   }
 
-  #below(limit: number): number {
-    return this.#simulation.random.below(limit);
-  }
-  #chance(share: number): boolean {
-    return this.#simulation.chance(share);
-  }
-  #any<Item>(items: readonly Item[]): Item | undefined {
-    return items[this.#below(Math.max(items.length, 1))];
-  }
-
   #fail(): void {
     const simulation = this.#simulation;
     const { running, nodes } = simulation;
-    switch (this.#below(12)) {
+    switch (simulation.random.below(12)) {
       case 0:
       case 1:
-        this.#kill(this.#any(running));
+        this.#kill(simulation.any(running));
         return;
       case 2:
       case 3:
         // Prefer masters with replicas, which cause elections.
         this.#kill(
-          this.#any(running.filter(({ state }) => state.myself.votes && state.myself.replicas.length > 0)),
+          simulation.any(
+            running.filter(({ state }) => state.myself.votes && state.myself.replicas.length > 0),
+          ),
         );
         return;
       case 4:
       case 5:
-        this.#any(nodes.filter((node) => !node.isRunning))?.restart();
+        simulation.any(nodes.filter((node) => !node.isRunning))?.restart();
         return;
       case 6:
         for (const node of nodes) node.resume();
-        if (this.#chance(0.7)) this.#any(running)?.stop();
+        if (simulation.chance(0.7)) simulation.any(running)?.stop();
         return;
       case 7:
-        this.#cut();
+        simulation.cutAtRandom(nodes);
         return;
       case 8:
         simulation.heal();
         return;
       case 9:
-        simulation.network = this.#any([calmNetwork, roughNetwork, awfulNetwork]) ?? calmNetwork;
+        simulation.network = simulation.any([calmNetwork, roughNetwork, awfulNetwork]) ?? calmNetwork;
         return;
       default:
         this.#operate();
@@ -231,36 +223,27 @@ class Chaos {
     this.#crashes++;
   }
 
-  #cut(): void {
-    const { nodes } = this.#simulation;
-    const share = this.#chance(0.5) ? 1 / nodes.length : 0.4;
-    const group = new Set(nodes.filter(() => this.#chance(share)));
-    const isOneWay = this.#chance(0.3);
-    this.#simulation.isCut = (from, to) =>
-      isOneWay ? group.has(from) && !group.has(to) : group.has(from) !== group.has(to);
-  }
-
   #operate(): void {
     const ready = this.#simulation.running.filter((node) => !node.isStopped);
-    if (!this.#onlyElected && this.#chance(0.4)) {
+    if (!this.#onlyElected && this.#simulation.chance(0.4)) {
       this.#move(ready);
       return;
     }
-    const node = this.#any(ready.filter(({ state }) => state.myself.isReplica));
+    const node = this.#simulation.any(ready.filter(({ state }) => state.myself.isReplica));
     const kinds: readonly FailoverKind[] = this.#onlyElected
       ? ['coordinated', 'coordinated', 'force']
       : ['coordinated', 'force', 'takeover'];
     if (node === undefined) return;
-    const refusal = failover(node.core, this.#any(kinds) ?? 'coordinated');
+    const refusal = failover(node.core, this.#simulation.any(kinds) ?? 'coordinated');
     node.machine.settle();
     if (refusal === undefined) this.#manual++;
   }
 
   #move(ready: readonly SimNode[]): void {
-    const source = this.#any(ready.filter(({ state }) => state.myself.slots.size > 1));
-    const target = this.#any(ready.filter(({ state }) => state.myself.isMaster));
+    const source = this.#simulation.any(ready.filter(({ state }) => state.myself.slots.size > 1));
+    const target = this.#simulation.any(ready.filter(({ state }) => state.myself.isMaster));
     if (source === undefined || target === undefined || source === target) return;
-    const slot = this.#any([...source.state.myself.slots]) as number;
+    const slot = this.#simulation.any([...source.state.myself.slots]) as number;
     const knowEachOther =
       source.state.node(target.id)?.isMaster === true &&
       target.state.node(source.id)?.isMaster === true &&

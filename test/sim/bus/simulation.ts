@@ -54,18 +54,7 @@ export class Simulation extends MachineSimulation<SimNode> {
 
   /** Partitions the network between these nodes and all others. */
   cutOff(...indexes: number[]): void {
-    const group = new Set(indexes.map((index) => this.node(index)));
-    this.isCut = (a, b) => group.has(a) !== group.has(b);
-  }
-
-  /** Runs until `condition` holds. Throws an error with `what` after `limitMs`. */
-  runUntil(condition: () => boolean, what: string, limitMs = 120_000): void {
-    if (!this.clock.run(limitMs, condition))
-      throw new Error(`timeout after ${limitMs} simulated ms: ${what}`);
-  }
-
-  chance(share: number): boolean {
-    return this.random.below(1_000_000) < share * 1_000_000;
+    this.partition(indexes.map((index) => this.node(index)));
   }
 
   connect(source: SimNode, ip: string, port: number, link: BusLink): LinkHandle {

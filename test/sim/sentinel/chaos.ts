@@ -107,11 +107,11 @@ class Chaos {
     const simulation = this.#simulation;
     const client = simulation.clock.every(50, () => this.#write());
     simulation.run(3000);
-    simulation.crashesAtSave = this.#chance(0.5) ? 0.05 : 0;
-    simulation.saveFailures = this.#chance(0.2) ? 0.2 : 0;
-    for (let events = 8 + this.#below(16); events > 0; events--) {
+    simulation.crashesAtSave = simulation.chance(0.5) ? 0.05 : 0;
+    simulation.saveFailures = simulation.chance(0.2) ? 0.2 : 0;
+    for (let events = 8 + simulation.random.below(16); events > 0; events--) {
       this.#fail();
-      simulation.run(this.#below(this.#chance(0.3) ? 500 : 12_000));
+      simulation.run(simulation.random.below(simulation.chance(0.3) ? 500 : 12_000));
     }
     this.#heal();
     const startMs = simulation.clock.nowMs();
@@ -133,21 +133,13 @@ class Chaos {
     };
   }
 
-  #below(limit: number): number {
-    return this.#simulation.random.below(limit);
-  }
-  #chance(share: number): boolean {
-    return this.#simulation.chance(share);
-  }
-  #any<Item>(items: readonly Item[]): Item | undefined {
-    return items[this.#below(Math.max(items.length, 1))];
-  }
-
   /** A client asks a Sentinel for the master, and writes there. */
   #write(): void {
     const { sentinels, masterNames, servers } = this.#simulation;
-    const sentinel = this.#any(sentinels.filter(({ isRunning, isStopped }) => isRunning && !isStopped));
-    const name = this.#any(masterNames);
+    const sentinel = this.#simulation.any(
+      sentinels.filter(({ isRunning, isStopped }) => isRunning && !isStopped),
+    );
+    const name = this.#simulation.any(masterNames);
     if (sentinel === undefined || name === undefined) return;
     const { ip } = sentinel.masterNamed(name).currentAddress;
     const server = servers.find((other) => other.ip === ip);
@@ -158,28 +150,28 @@ class Chaos {
     const simulation = this.#simulation;
     const { servers, sentinels, hosts } = simulation;
     const running = hosts.filter(({ isRunning }) => isRunning);
-    switch (this.#below(14)) {
+    switch (simulation.random.below(14)) {
       case 0:
       case 1:
       case 2:
         this.#kill(
-          this.#any(servers.filter(({ isRunning, following }) => isRunning && following === undefined)),
+          simulation.any(servers.filter(({ isRunning, following }) => isRunning && following === undefined)),
         );
         return;
       case 3:
-        this.#kill(this.#any(running));
+        this.#kill(simulation.any(running));
         return;
       case 4:
-        this.#kill(this.#any(sentinels.filter(({ isRunning }) => isRunning)));
+        this.#kill(simulation.any(sentinels.filter(({ isRunning }) => isRunning)));
         return;
       case 5:
       case 6:
       case 7:
-        this.#restart(this.#any(hosts.filter(({ isRunning }) => !isRunning)));
+        this.#restart(simulation.any(hosts.filter(({ isRunning }) => !isRunning)));
         return;
       case 8:
         for (const host of hosts) host.resume();
-        if (this.#chance(0.7)) this.#stop(this.#any(running));
+        if (simulation.chance(0.7)) this.#stop(simulation.any(running));
         return;
       case 9:
       case 10:
@@ -189,7 +181,7 @@ class Chaos {
         simulation.heal();
         return;
       case 12:
-        simulation.network = this.#any([calmNetwork, roughNetwork, awfulNetwork]) ?? calmNetwork;
+        simulation.network = simulation.any([calmNetwork, roughNetwork, awfulNetwork]) ?? calmNetwork;
         return;
       default:
         this.#operate();
@@ -216,30 +208,29 @@ class Chaos {
   }
 
   #cut(): void {
-    const { hosts } = this.#simulation;
-    const share = this.#chance(0.5) ? 1 / hosts.length : 0.4;
-    const group = new Set(hosts.filter(() => this.#chance(share)));
-    const isOneWay = this.#chance(0.3);
+    const { group, isOneWay } = this.#simulation.cutAtRandom(this.#simulation.hosts);
     for (const host of group) this.#simulation.record(host, isOneWay ? 'cannot send' : 'is cut off');
-    this.#simulation.isCut = (from, to) => {
-      const [isIn, isToIn] = [group.has(from as SimServer), group.has(to as SimServer)];
-      return isOneWay ? isIn && !isToIn : isIn !== isToIn;
-    };
   }
 
   /** SENTINEL FAILOVER, or a change of a server's role without the Sentinels. */
   #operate(): void {
     const { servers, sentinels, witness, masterNames } = this.#simulation;
-    if (!witness.onlyElected && this.#chance(0.7)) {
-      const sentinel = this.#any(sentinels.filter(({ isRunning, isStopped }) => isRunning && !isStopped));
+    if (!witness.onlyElected && this.#simulation.chance(0.7)) {
+      const sentinel = this.#simulation.any(
+        sentinels.filter(({ isRunning, isStopped }) => isRunning && !isStopped),
+      );
       sentinel?.guard(() => {
-        if (sentinel.machine.failover(this.#any(masterNames) ?? '') === undefined) this.#manual++;
+        if (sentinel.machine.failover(this.#simulation.any(masterNames) ?? '') === undefined) this.#manual++;
       });
       return;
     }
-    const server = this.#any(servers.filter(({ isRunning, isStopped }) => isRunning && !isStopped));
-    const target = this.#any(servers.filter(({ masterName }) => masterName === server?.masterName));
-    const isMaster = this.#chance(0.5) || target === undefined || target === server;
+    const server = this.#simulation.any(
+      servers.filter(({ isRunning, isStopped }) => isRunning && !isStopped),
+    );
+    const target = this.#simulation.any(
+      servers.filter(({ masterName }) => masterName === server?.masterName),
+    );
+    const isMaster = this.#simulation.chance(0.5) || target === undefined || target === server;
     if (server === undefined) return;
     const command = isMaster ? ['SLAVEOF', 'NO', 'ONE'] : ['SLAVEOF', target.ip, '6379'];
     this.#simulation.record(server, command.join(' '));

@@ -110,19 +110,8 @@ export class Simulation extends MachineSimulation<SimHost> {
     return this.hosts.find((host) => host.ip === ip && host.port === port);
   }
 
-  /** Partitions the network between these hosts and all others. */
-  cutOff(...group: SimHost[]): void {
-    this.isCut = (a, b) => group.includes(a) !== group.includes(b);
-  }
-
-  /** Runs until `condition` holds. Throws an error with `what` after `limitMs`. */
-  runUntil(condition: () => boolean, what: string, limitMs = 120_000): void {
-    if (!this.clock.run(limitMs, condition))
-      throw new Error(`timeout after ${limitMs} simulated ms: ${what}\n${this.describe()}`);
-  }
-
-  chance(share: number): boolean {
-    return share > 0 && this.random.below(1_000_000) < share * 1_000_000;
+  override chance(share: number): boolean {
+    return share > 0 && super.chance(share);
   }
 
   connect(sentinel: SimSentinel, address: Address, connection: Connection): ConnectionHandle {
@@ -152,7 +141,7 @@ export class Simulation extends MachineSimulation<SimHost> {
   }
 
   /** Servers and the views of all Sentinels, for error messages. */
-  describe(): string {
+  override describe(): string {
     const servers = this.servers.map(({ ip, following, linkIsUp, isRunning }) => {
       const role =
         following === undefined ? 'master' : `replica of ${following.ip} (${linkIsUp ? 'up' : 'down'})`;
