@@ -13,6 +13,22 @@ import { licenseNotices, NOTICES_FILE } from './licenses.mjs';
 process.chdir(join(import.meta.dirname, '..'));
 const outdir = `dist.${process.pid}`;
 
+// Runs beside the bundling. The types are left to `npm run typecheck`: checking them would triple the time.
+const tsc = createRequire(import.meta.url)
+  .resolve('typescript/package.json')
+  .replace(/package\.json$/, 'bin/tsc');
+const declaring = promisify(execFile)(process.execPath, [
+  tsc,
+  '-p',
+  'tsconfig.build.json',
+  '--noCheck',
+  '--outDir',
+  `${outdir}/all-types`,
+]).catch((error) => {
+  process.stderr.write(error.stdout ?? String(error));
+  process.exitCode = 1;
+});
+
 // Bundling oclif halves its load time, because it has hundreds of small files. Dependencies that only a terminal
 // needs are not bundled and are loaded on demand.
 const bundled = ['@oclif/core', 'redis-parser', 'valibot'];
@@ -57,19 +73,7 @@ const programs = await buildPrograms(
 );
 await writeFile(join(outdir, NOTICES_FILE), licenseNotices([library, programs]));
 
-const tsc = createRequire(import.meta.url)
-  .resolve('typescript/package.json')
-  .replace(/package\.json$/, 'bin/tsc');
-await promisify(execFile)(process.execPath, [
-  tsc,
-  '-p',
-  'tsconfig.build.json',
-  '--outDir',
-  `${outdir}/all-types`,
-]).catch((error) => {
-  process.stderr.write(error.stdout ?? String(error));
-  process.exitCode = 1;
-});
+await declaring;
 await writeFile(`${outdir}/cjs/package.json`, '{ "type": "commonjs" }\n');
 
 // Ship only the declarations that the entry points refer to. The loop also visits what it adds to the set.
