@@ -3,11 +3,15 @@ import { defineConfig, type Plugin } from 'vitest/config';
 import { LongestFirst } from './test/tiers/order.ts';
 import { earlyServers, knownServers, selectedEngines, tagsFilterFor } from './test/tiers/servers.ts';
 
-/** Applies TRIB_ENGINES to one project; the option --tagsFilter would apply to all. */
+/**
+ * Applies TRIB_ENGINES to the server tier; the option --tagsFilter would apply to all. Projects with different plugins
+ * would not share the cache of modules.
+ */
 const selectEngines: Plugin = {
   name: 'select-engines',
   configureVitest({ project }) {
-    if (selectedEngines !== undefined) project.config.tagsFilter = tagsFilterFor(selectedEngines);
+    if (selectedEngines !== undefined && project.name === 'servers')
+      project.config.tagsFilter = tagsFilterFor(selectedEngines);
   },
 };
 
@@ -22,7 +26,7 @@ const announceImports: Plugin = {
 };
 
 export default defineConfig({
-  plugins: [announceImports],
+  plugins: [selectEngines, announceImports],
   test: {
     // The tiers; CONTRIBUTING.md explains them.
     projects: [
@@ -46,7 +50,6 @@ export default defineConfig({
       },
       {
         extends: true,
-        plugins: [selectEngines],
         test: {
           name: 'servers',
           provide: { tier: 'servers' },
