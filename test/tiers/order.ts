@@ -1,31 +1,32 @@
 /** Starts the longest files first, so that no worker ends long after the others. */
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** Files that take a minute or more. Without the durations of an earlier run, vitest would go by their size. */
+/**
+ * Files that take a minute, and small ones that are slow: without the durations of an earlier run, vitest goes by size.
+ * The first runs three clusters at once for five minutes. So those up to fix-states bear load, and elections come later.
+ */
 const longest = [
-  'e2e/releases/older-redis.servers',
-  'e2e/releases/newer-redis.servers',
+  'e2e/releases/every-command.servers',
   'docs/examples.servers',
-  'e2e/releases/valkey.servers',
-  'e2e/versions/rolling-upgrade.servers',
-  'engine/hazards.servers',
-  'e2e/moves/all-operations.servers',
-  'cli/busy-masters.servers',
   'docs/commands.servers',
-  'e2e/failures/crash-points.servers',
-  'engine/healthy.servers',
-  'e2e/moves/main-job.engines',
-  'engine/account.servers',
-  'engine/failover.servers',
+  'e2e/networks/every-command.engines',
+  'engine/hazards.servers',
   'engine/hazards.engines',
   'engine/acl-users.servers',
+  'refusals/search.servers',
   'outages/search.servers',
-  'sync/migrations.servers',
-  'operations/reshard.servers',
-  'operations/reshard.engines',
-  'operations/membership/run-twice.engines',
-  'released/user-project.servers',
-  'node/clients/connections/long-replies.servers',
+  'operations/fix-states.servers',
+  'engine/failover.servers',
+  'e2e/moves/main-job.engines',
+  'e2e/failures/crash-points.servers',
+  'e2e/versions/rolling-upgrade.servers',
+  'e2e/moves/all-operations.servers',
+  'operations/balance-by-load.servers',
+  'lives/life.servers',
+  'e2e/moves/main-job.servers',
+  'testing/options.servers',
+  'sim/lives/lives',
+  'sim/chaos.unit',
 ];
 
 function rankOf({ moduleId }: TestSpecification): number {

@@ -1,6 +1,6 @@
 /** The servers of one release: a cluster with data and applications, empty nodes, and a server outside any cluster. */
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import type { TestContext } from 'vitest';
 import { LOG_FILE } from '../../../src/local/process.ts';
 import { type Copy, copiesOn } from '../../helpers/data/copies.ts';
 import { type DatasetKey, loadDataset, makeDataset, ownerPorts } from '../../helpers/data/dataset.ts';
@@ -23,10 +23,14 @@ export const tagOf = (slot: number): string => tags[slot] ?? '';
 /** The keys of the cluster, of the second cluster, and of the server outside. */
 export type Keys = Readonly<Record<'cluster' | 'second' | 'outside', ReadonlyMap<string, Copy>>>;
 
+/** That of the test's context: the global one cannot tell concurrent tests apart. */
+type OnTestFinished = TestContext['onTestFinished'];
+
 export class Site implements Scene {
   readonly engine: RealServer;
   readonly live: LiveCluster;
   readonly source: Standalone;
+  readonly onTestFinished: OnTestFinished;
   readonly dataset: readonly DatasetKey[] = makeDataset(300, 20_261_227, Date.now());
   readonly seeds: string;
   readonly from: readonly string[];
@@ -35,17 +39,23 @@ export class Site implements Scene {
   /** By the slot of their keys. */
   readonly applications = new Map<number, Application>();
 
-  private constructor(engine: RealServer, live: LiveCluster, source: Standalone) {
+  private constructor(
+    engine: RealServer,
+    live: LiveCluster,
+    source: Standalone,
+    onTestFinished: OnTestFinished,
+  ) {
     this.engine = engine;
     this.live = live;
     this.source = source;
+    this.onTestFinished = onTestFinished;
     this.seeds = this.addressOf(0);
     this.from = ['--from', `127.0.0.1:${source.port}`];
     this.ports = [...live.ports, source.port];
   }
 
   /** Everything ends with the running test. */
-  static async start(engine: RealServer): Promise<Site> {
+  static async start(engine: RealServer, onTestFinished: OnTestFinished): Promise<Site> {
     const common = [
       ['repl-diskless-sync-delay', '0'],
       ['notify-keyspace-events', 'KEA'],
@@ -62,7 +72,7 @@ export class Site implements Scene {
     ]);
     onTestFinished(source.stop);
 
-    const site = new Site(engine, live, source);
+    const site = new Site(engine, live, source, onTestFinished);
     onTestFinished(() => site.disconnect(() => true));
     site.logs.push(log);
     for (const index of live.ports.keys()) {

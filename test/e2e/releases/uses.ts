@@ -1,7 +1,7 @@
 /** Command lines for the table, with what they need beforehand, that the table of networks does not have. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { ownerPorts } from '../../helpers/data/dataset.ts';
 import { expectDone, run, tribScript } from '../../helpers/programs/run.ts';
 import { startTrib } from '../../helpers/programs/running-program.ts';
@@ -116,7 +116,7 @@ export async function paceMove(site: Site): Promise<Use> {
   const move = startTrib(
     wordsOf(site, `reshard CLUSTER --range ${busySlot} --to #2 --engine migrate --rate 1 --pipeline 1 --yes`),
   );
-  onTestFinished(() => move.signal('SIGKILL'));
+  site.onTestFinished(() => move.signal('SIGKILL'));
   await until(
     async () => move.hasEnded || (await site.live.call(2, 'CLUSTER', 'COUNTKEYSINSLOT', busySlot)) !== 0,
     'the first key to move',
@@ -143,7 +143,10 @@ export async function resumeMove(site: Site): Promise<Use> {
 
 export async function restartNodes(site: Site): Promise<Use> {
   const { nodes, ports } = site.live;
-  const { command } = await startSupervisor(async ({ port }) => nodes[ports.indexOf(port)]?.restart());
+  const { command } = await startSupervisor(
+    async ({ port }) => nodes[ports.indexOf(port)]?.restart(),
+    site.onTestFinished,
+  );
   const use = line('restart CLUSTER --yes --exec', hasRole(0, 'master'))(site);
   return { ...use, words: [...use.words, command] };
 }

@@ -12,6 +12,7 @@ interface Order {
 
 export async function startSupervisor(
   restart: (order: Order, count: number) => Promise<void>,
+  onFinished = onTestFinished,
 ): Promise<{ readonly command: string; readonly orders: readonly Order[] }> {
   const orders: Order[] = [];
   const { port, stop } = await listen((socket) => {
@@ -22,7 +23,7 @@ export async function startSupervisor(
       socket.end('output of the command\n');
     });
   });
-  onTestFinished(stop);
+  onFinished(stop);
   const script = `const s = net.connect(${port}, "127.0.0.1"); s.write(process.argv[1]); s.pipe(process.stdout)`;
   return {
     command: `${quoted(process.execPath)} -e ${quoted(script)} "$TRIB_NODE_HOST $TRIB_NODE_PORT $TRIB_NODE_ID"`,

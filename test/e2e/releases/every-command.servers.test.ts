@@ -1,0 +1,42 @@
+/**
+ * Runs every command that connects on each release, on a cluster with data and applications.
+ * `npm run test:long -- patches` takes early patch levels instead.
+ */
+import { describe, it, type TestContext } from 'vitest';
+import {
+  earlyServers,
+  knownServers,
+  needs,
+  type RealServer,
+  titleOf,
+} from '../../helpers/servers/engines.ts';
+import { runRow } from './row.ts';
+import { Site } from './site.ts';
+import { table } from './table.ts';
+
+const servers = process.env['TRIB_PATCHES'] === 'early' ? earlyServers : knownServers;
+/** A release waits for half of its time, and no row depends on an election after a node timeout. */
+const lanes = 3;
+/** Sites start one after the other, because two could choose the same free port. */
+let lastStart: Promise<unknown> = Promise.resolve();
+
+/** One test, because each row finds the cluster as the previous one has left it. */
+async function runTable(engine: RealServer, { onTestFinished }: TestContext): Promise<void> {
+  const starting = lastStart.then(() => Site.start(engine, onTestFinished));
+  lastStart = Promise.allSettled([starting]);
+  const site = await starting;
+  let keys = await site.keys();
+  for (const row of table) {
+    keys = await runRow(site, row, keys).catch((cause) => {
+      throw new Error(`The row "${row.name}" has failed.`, { cause });
+    });
+  }
+}
+
+for (let lane = 0; lane < lanes; lane++)
+  describe.concurrent('No command harms a server, a key or an application', () => {
+    for (const engine of servers.filter((_, index) => index % lanes === lane)) {
+      const options = { ...needs(engine), timeout: 600_000 };
+      it.sequential(`on ${titleOf(engine)}`, options, (test) => runTable(engine, test));
+    }
+  });

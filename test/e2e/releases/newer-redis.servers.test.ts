@@ -1,3 +1,0 @@
-import { describeEveryCommand } from './every-command.shared.ts';
-
-describeEveryCommand('newer Redis');
