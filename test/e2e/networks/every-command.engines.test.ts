@@ -2,8 +2,10 @@
  * Runs the commands that connect in networks where an address is not a node. The tiers run a sample;
  * `npm run test:long -- networks` runs every command in every network.
  */
-import { afterEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import manifest from '../../../oclif.manifest.json' with { type: 'json' };
+import { wait } from '../../../src/index.ts';
+import { succeed } from '../../engine/scene.ts';
 import { loadDataset, makeDataset } from '../../helpers/data/dataset.ts';
 import { expectNothingLost } from '../../helpers/data/intact.ts';
 import { Network } from '../../helpers/faults/network.ts';
@@ -83,11 +85,6 @@ const sample: Record<string, readonly string[]> = {
 const harmless =
   /^(INFO|CLUSTER (MYID|NODES|INFO|COUNTKEYSINSLOT|GETSLOTMIGRATIONS|MIGRATION)|CONFIG GET|ACL LIST|CLIENT NO-TOUCH)\b/;
 
-const stops: (() => unknown)[] = [];
-afterEach(async () => {
-  for (const stop of stops.splice(0)) await stop();
-});
-
 describeOn(allEngines, (engine) => {
   const isAll = process.env['TRIB_NETWORKS'] === 'all';
   const rows = Object.entries(networks).flatMap(([place, open]) =>
@@ -99,20 +96,19 @@ describeOn(allEngines, (engine) => {
   it.each(rows.filter((_, turn) => hasTurn(engine, turn, allServers)))(
     '$name with $place',
     async ({ name, open, prepare }) => {
-      const directives = [['repl-diskless-sync-delay', '0']] as const;
       const version = engine === 'bundled' ? ({ version: 'redis-7.0' } as const) : {};
       const [live, stranger, source] = await Promise.all([
-        startCluster(members, { engine, ...version, replicas: 1, spares, directives, nodeTimeoutMs: 3000 }),
+        startCluster(members, { engine, ...version, replicas: 1, spares, nodeTimeoutMs: 3000 }),
         startCluster(1, { engine }),
-        startStandalone(engine, [...directives.flatMap(([directive, value]) => [`--${directive}`, value])]),
+        startStandalone(engine, ['--repl-diskless-sync-delay', '0']),
       ]);
       const network = new Network();
-      stops.push(() => network.close(), live.stop, stranger.stop, source.stop);
+      for (const stop of [source.stop, stranger.stop, live.stop, () => network.close()]) onTestFinished(stop);
       const [home = 0, strangerPort = 0] = [live.ports[0], stranger.ports[0]];
       const dataset = makeDataset(600, 20_261_226, Date.now());
       await loadDataset(home, dataset);
       await stranger.call(0, 'SET', 'its-own', 'value');
-      expect((await trib(['wait', at(home), '--for', 'replicas'])).code).toBe(0);
+      await succeed(wait({ seeds: at(home), for: ['replicas'], timeoutMs: 60_000 }));
 
       const {
         addresses = live.addresses,

@@ -2,9 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { until } from '../../helpers/servers/servers.ts';
 import { startStandalone } from '../../helpers/servers/standalone.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 
 describe('WAITAOF', () => {
-  it.concurrent.each(['always', 'everysec'])(
+  simulated();
+
+  it.each(['always', 'everysec'])(
     'waits for the append only files of both nodes with appendfsync %s',
     async (policy) => {
       const directives = ['--appendonly', 'yes', '--appendfsync', policy, '--repl-diskless-sync-delay', '0'];

@@ -5,9 +5,11 @@ import * as trib from '../../../src/index.ts';
 import { startCluster, type TestCluster, type TestNode } from '../../../src/testing/index.ts';
 import { describeOn, isRedis6, on, serversAnd } from '../../helpers/servers/engines.ts';
 import { until } from '../../helpers/servers/servers.ts';
+import { simulated } from '../../sim/world/vitest.ts';
 import { ended, loginWith, onAll, savePlan, valuesOf } from './settings.shared.ts';
 
 describeOn(['bundled', ...serversAnd('redis-6')], (engine) => {
+  simulated();
   let cluster: TestCluster;
   let nodes: readonly TestNode[];
   let first: TestNode;
