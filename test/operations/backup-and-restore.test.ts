@@ -1,20 +1,19 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { backup } from '../../src/operations/backup/run.ts';
 import { restore } from '../../src/operations/restore/run.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 let cluster: TestCluster;
 let dir: string;
 beforeAll(async () => {
   cluster = await startCluster();
-  dir = mkdtempSync(join(tmpdir(), 'trib-backup-'));
+  dir = tempDir();
 });
 afterAll(async () => {
   await cluster?.stop();
-  rmSync(dir, { recursive: true, force: true });
 });
 
 it('a backup whose consumer stops early leaves an empty folder', async () => {

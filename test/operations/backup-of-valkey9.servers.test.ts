@@ -1,11 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { keySlot } from '../../src/protocol/slots/key-slot.ts';
 import { RawConnection } from '../helpers/clients/raw-connection.ts';
 import { ownerPorts } from '../helpers/data/dataset.ts';
 import { readData } from '../helpers/data/readable-data.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { trib } from '../helpers/programs/run.ts';
 import { type LiveCluster, startCluster, textsOf } from '../helpers/servers/clusters.ts';
 import { describeOn } from '../helpers/servers/engines.ts';
@@ -15,11 +14,10 @@ describeOn(['valkey-9'], (engine) => {
   let live: LiveCluster;
   let dir = '';
   beforeAll(async () => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-valkey9-'));
+    dir = tempDir();
     live = await startCluster(3, {
       engine,
       directives: [
-        ['repl-diskless-sync-delay', '0'],
         ['cluster-databases', '4'],
         ['enable-debug-command', 'yes'],
       ],
@@ -27,7 +25,6 @@ describeOn(['valkey-9'], (engine) => {
   });
   afterAll(async () => {
     await live?.stop();
-    rmSync(dir, { recursive: true, force: true });
   });
 
   it('trib backup saves every key once during an atomic migration', async () => {

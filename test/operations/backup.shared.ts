@@ -1,9 +1,8 @@
 /** What the tests of backup.*test.ts share. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { readdirSync } from 'node:fs';
+import { afterAll, beforeAll, beforeEach } from 'vitest';
 import { loadDataset, makeDataset } from '../helpers/data/dataset.ts';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 import { type LiveCluster, startCluster } from '../helpers/servers/clusters.ts';
 import type { Redis7 } from '../helpers/servers/engines.ts';
 
@@ -19,19 +18,13 @@ export const parts = (dir: string): string[] =>
 
 export function useSetUp(): void {
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-backup-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 }
 
 export function useServers(redis7: Redis7): void {
   beforeAll(async () => {
-    live = await startCluster(6, {
-      ...redis7,
-      nodeTimeoutMs: 3000,
-      replicas: 1,
-      directives: [['repl-diskless-sync-delay', '0']],
-    });
+    live = await startCluster(6, { ...redis7, nodeTimeoutMs: 3000, replicas: 1 });
     first = live.addresses[0] ?? '';
     await loadDataset(live.ports[0] ?? 0, makeDataset(keyCount, seed, Date.now()));
   });

@@ -18,16 +18,12 @@ const question = ['HPEXPIRETIME', key, 'FIELDS', 2, 'brief', 'lasting'] as const
 
 describeOn(['redis-8', 'valkey-9'], (server) => {
   it('are imported from a bundled node', async () => {
-    const source = await startStandalone('bundled');
-    const live = await startCluster(3, { engine: server });
-    try {
-      await source.client.pipeline(commands);
-      await expectDone('import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`);
-      using owner = await RawConnection.open(live.ports[0] ?? 0);
-      expect(await owner.call(...question)).toEqual([expireAtMs, -1]);
-    } finally {
-      await Promise.all([source.stop(), live.stop()]);
-    }
+    await using source = await startStandalone('bundled');
+    await using live = await startCluster(3, { engine: server });
+    await source.client.pipeline(commands);
+    await expectDone('import', live.addresses[0] ?? '', '--from', `127.0.0.1:${source.port}`);
+    using owner = await RawConnection.open(live.ports[0] ?? 0);
+    expect(await owner.call(...question)).toEqual([expireAtMs, -1]);
   });
 
   it('arrive when fix completes an interrupted move from a bundled node', async () => {

@@ -33,22 +33,18 @@ describe('Broken states on redis-server', needs('redis-server'), () => {
     'are repaired by trib without losing a key or overwriting a value, compared with redis-cli',
     async () => {
       const [byTrib, byRedisCli]: [Outcome[], Outcome[]] = [[], []];
-      const cluster = await BrokenCluster.start('redis-server');
-      try {
-        for (const state of sample()) {
-          const states = new Map([[slot, state]]);
-          await cluster.break(states);
-          const repaired = await repairWithTrib(cluster, states, false);
-          expect(faultsOf(states, repaired, false)).toEqual([]);
-          expect(repaired.ok).toBe(!isConflict(state));
-          byTrib.push(...repaired.outcomes.values());
-          await cluster.clear(states);
-          await cluster.break(states);
-          byRedisCli.push(...(await repairWithRedisCli(cluster, states)).values());
-          await cluster.clear(states);
-        }
-      } finally {
-        await cluster.stop();
+      await using cluster = await BrokenCluster.start('redis-server');
+      for (const state of sample()) {
+        const states = new Map([[slot, state]]);
+        await cluster.break(states);
+        const repaired = await repairWithTrib(cluster, states, false);
+        expect(faultsOf(states, repaired, false)).toEqual([]);
+        expect(repaired.ok).toBe(!isConflict(state));
+        byTrib.push(...repaired.outcomes.values());
+        await cluster.clear(states);
+        await cluster.break(states);
+        byRedisCli.push(...(await repairWithRedisCli(cluster, states)).values());
+        await cluster.clear(states);
       }
       const rows = [
         ['trib fix', tallyOf(byTrib)],

@@ -53,20 +53,16 @@ describeOn(allEngines, (engine) => {
     'trib fix repairs broken slots on three masters without losing a key or overwriting a value, batch $index: $size states',
     { timeout: all ? 600_000 : 60_000 },
     async ({ states }) => {
-      const cluster = await BrokenCluster.start(engine);
-      try {
-        await cluster.break(states);
-        const first = await repairWithTrib(cluster, states, false);
-        note(rows, 'trib fix', first);
-        expect(faultsOf(states, first, false)).toEqual([]);
-        expect(first.ok).toBe(![...states.values()].some(isConflict));
-        const second = await repairWithTrib(cluster, states, true);
-        note(rows, 'trib fix --replace after it', second);
-        expect(faultsOf(states, second, true)).toEqual([]);
-        expect(second.ok).toBe(true);
-      } finally {
-        await cluster.stop();
-      }
+      await using cluster = await BrokenCluster.start(engine);
+      await cluster.break(states);
+      const first = await repairWithTrib(cluster, states, false);
+      note(rows, 'trib fix', first);
+      expect(faultsOf(states, first, false)).toEqual([]);
+      expect(first.ok).toBe(![...states.values()].some(isConflict));
+      const second = await repairWithTrib(cluster, states, true);
+      note(rows, 'trib fix --replace after it', second);
+      expect(faultsOf(states, second, true)).toEqual([]);
+      expect(second.ok).toBe(true);
       if (all) console.log(tableOf(sums(rows)));
     },
   );

@@ -72,7 +72,7 @@ describe('A disturbed repair', needs('redis-server'), () => {
 
   it('is completed by running it again or by trib resume, after SIGKILL at any command', async () => {
     const broken = await BrokenCluster.start('redis-server');
-    onTestFinished(() => broken.stop());
+    onTestFinished(() => broken[Symbol.asyncDispose]());
     const dir = tempDir();
     const killer = join(import.meta.dirname, '../helpers/faults/crash-after.mjs');
     const countFile = join(dir, 'count');

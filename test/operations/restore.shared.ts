@@ -36,11 +36,7 @@ export function useSetUp(redis7: Redis7): void {
     work = tempDir();
     dump = join(work, 'dump');
     mkdirSync(dump);
-    live = await startCluster(5, {
-      ...redis7,
-      nodeTimeoutMs: 3000,
-      directives: [['repl-diskless-sync-delay', '0']],
-    });
+    live = await startCluster(5, { ...redis7, nodeTimeoutMs: 3000 });
     first = live.addresses[0] ?? '';
     masters = live.ports;
     source = await startStandalone(redis7.engine, ['--maxmemory-policy', 'allkeys-lfu']);

@@ -31,25 +31,20 @@ describe('files from version 0.1.0', () => {
       expect(await digest(...ports.slice(0, 3))).toBe(clusterData);
       expect(await textAt(ports[0] ?? 0, 'FCALL', 'f', 0, 'hello')).toBe('hello');
       const plans = copyOf('plans');
-      const beside = await startAlone(1, { engine: 'bundled' });
-      const single = await startStandalone('bundled');
-      try {
-        for (const plan of readdirSync(plans)) {
-          const file = join(plans, plan);
-          const text = readFileSync(file, 'utf8');
-          const idOfNewNode = new RegExp(`"id": "(\\w+)",\\s*"address": \\{[^}]*"port": ${newNode}\\b`).exec(
-            text,
-          )?.[1];
-          const fitting = text
-            .replaceAll(idOfNewNode ?? '(none)', beside.idOf(0))
-            .replaceAll(String(newNode), String(beside.ports[0]))
-            .replaceAll(String(outside), String(single.port));
-          writeFileSync(file, fitting);
-          await expectDone(['apply', file, '--dry-run']);
-        }
-      } finally {
-        await beside.stop();
-        await single.stop();
+      await using beside = await startAlone(1, { engine: 'bundled' });
+      await using single = await startStandalone('bundled');
+      for (const plan of readdirSync(plans)) {
+        const file = join(plans, plan);
+        const text = readFileSync(file, 'utf8');
+        const idOfNewNode = new RegExp(`"id": "(\\w+)",\\s*"address": \\{[^}]*"port": ${newNode}\\b`).exec(
+          text,
+        )?.[1];
+        const fitting = text
+          .replaceAll(idOfNewNode ?? '(none)', beside.idOf(0))
+          .replaceAll(String(newNode), String(beside.ports[0]))
+          .replaceAll(String(outside), String(single.port));
+        writeFileSync(file, fitting);
+        await expectDone(['apply', file, '--dry-run']);
       }
       const files = copyOf('topology');
       await expectDone(['diff', join(files, 'topology.yaml')]);

@@ -1,19 +1,18 @@
 import { execFile } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
+import { tempDir } from '../helpers/data/temp-dirs.ts';
 
 const run = promisify(execFile);
 const project = resolve(import.meta.dirname, '../..');
-const user = mkdtempSync(join(tmpdir(), 'trib-user-'));
+const user = tempDir();
 
 beforeAll(() => {
   mkdirSync(join(user, 'node_modules'));
   symlinkSync(project, join(user, 'node_modules/trib'));
 });
-afterAll(() => rmSync(user, { recursive: true, force: true }));
 
 const program = `
 async function main() {

@@ -41,7 +41,6 @@ describeOn(['valkey-9', 'bundled'], (engine) => {
       processes: true,
       replicas: 1,
       directives: [
-        ['repl-diskless-sync-delay', '0'],
         ['cluster-databases', '4'],
         ['enable-debug-command', 'yes'],
       ],

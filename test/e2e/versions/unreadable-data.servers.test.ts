@@ -12,10 +12,7 @@ const vectorSet = ['VADD', key, 'VALUES', 2, 1, 2, 'a'];
 const fieldExpiry = ['HEXPIRE', key, 1000, 'FIELDS', 1, 'f'];
 
 async function start(engines: readonly TestEngine[]) {
-  const servers = await startServers(engines, {
-    nodeTimeoutMs: 2000,
-    directives: [['repl-diskless-sync-delay', '0']],
-  });
+  const servers = await startServers(engines, { nodeTimeoutMs: 2000 });
   onTestFinished(() => servers.stop());
   const clients = await Promise.all(servers.nodes.map(({ port }) => RawConnection.open(port)));
   onTestFinished(() => {

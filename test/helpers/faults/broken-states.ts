@@ -181,7 +181,7 @@ export class BrokenCluster {
     return { host: '127.0.0.1', port: this.#cluster.member(0).port };
   }
 
-  async stop(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await this.bus.stop();
     await this.#cluster.stop();
   }

@@ -40,7 +40,6 @@ export async function startScene(engine: TestEngine, spares = 0): Promise<Scene>
     replicas: 1,
     engine,
     nodeTimeoutMs: 1000,
-    directives: [['repl-diskless-sync-delay', '0']],
   });
   const ports = live.ports.slice(0, members);
   const [port = 0] = ports;

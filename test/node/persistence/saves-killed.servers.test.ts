@@ -1,10 +1,10 @@
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { seededRandom, systemRandom } from '../../../src/core/random.ts';
 import { RawConnection } from '../../helpers/clients/raw-connection.ts';
 import { keysOfRdb } from '../../helpers/data/rdb-file.ts';
+import { tempDir } from '../../helpers/data/temp-dirs.ts';
 import { nodeReady, runNode } from '../../helpers/servers/node-process.ts';
 import { freePort, until } from '../../helpers/servers/servers.ts';
 
@@ -23,9 +23,8 @@ const writeAll = (generation: number): string[] => [
 describe(`a node killed during a save (seed ${seed})`, () => {
   let dir = '';
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-killed-'));
+    dir = tempDir();
   });
-  afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
   it(`keeps a complete and consistent RDB file, old or new (${rounds} kills)`, async () => {
     const random = seededRandom(seed);

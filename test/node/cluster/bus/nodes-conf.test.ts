@@ -4,7 +4,6 @@ import {
   closeSync,
   fsyncSync,
   mkdirSync,
-  mkdtempSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -13,9 +12,8 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { startIdOf } from '../../../../src/core/platform.ts';
 import { seededRandom } from '../../../../src/core/random.ts';
 import { type ConfDisk, ConfFile, ConfFileError } from '../../../../src/node/cluster/bus/conf-file.ts';
@@ -24,6 +22,7 @@ import { formatNodesConf, parseNodesConf } from '../../../../src/node/cluster/bu
 import { startNode } from '../../../../src/node/node.ts';
 import { NodesTextError } from '../../../../src/protocol/text/nodes.ts';
 import { RawConnection } from '../../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
 import { freePort } from '../../../helpers/servers/servers.ts';
 
@@ -45,9 +44,8 @@ const nowMs = 1_800_000_000_000;
 
 let dir = '';
 beforeEach(() => {
-  dir = mkdtempSync(join(tmpdir(), 'trib-conf-'));
+  dir = tempDir();
 });
-afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 describe('the text of nodes.conf', () => {
   it('survives parsing and formatting', () => {

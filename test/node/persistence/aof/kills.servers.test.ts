@@ -1,10 +1,8 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../../../../src/core/ports.ts';
 import { type Random, seededRandom, systemRandom } from '../../../../src/core/random.ts';
 import { RawConnection, type RawReply } from '../../../helpers/clients/raw-connection.ts';
+import { tempDir } from '../../../helpers/data/temp-dirs.ts';
 import { type NodeProcess, nodeReady, runNode } from '../../../helpers/servers/node-process.ts';
 import { until } from '../../../helpers/servers/servers.ts';
 
@@ -63,19 +61,17 @@ class Writer {
 
 /** Writes until the connection is closed. */
 async function keepWriting(port: number, writer: Writer): Promise<void> {
-  const client = await RawConnection.open(port);
+  using client = await RawConnection.open(port);
   try {
     for (;;) await writer.write(client);
   } catch (error) {
     if (!(error instanceof Error) || !/closed/.test(error.message)) throw error;
-  } finally {
-    client.close();
   }
 }
 
 /** Rewrites the AOF continuously in both formats, so that some kills hit a rewrite. */
 async function keepRewriting(port: number, random: Random): Promise<void> {
-  const client = await RawConnection.open(port);
+  using client = await RawConnection.open(port);
   try {
     for (;;) {
       await client.call('CONFIG', 'SET', 'aof-use-rdb-preamble', random.below(2) === 0 ? 'yes' : 'no');
@@ -84,8 +80,6 @@ async function keepRewriting(port: number, random: Random): Promise<void> {
     }
   } catch (error) {
     if (!(error instanceof Error) || !/closed/.test(error.message)) throw error;
-  } finally {
-    client.close();
   }
 }
 
@@ -107,12 +101,11 @@ describe(`an append only file after kills under load (seed ${seed})`, () => {
   let dir: string;
   let node: NodeProcess | undefined;
   beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'trib-kills-'));
+    dir = tempDir();
   });
   afterEach(async () => {
     node?.child.kill('SIGKILL');
     await node?.ended;
-    rmSync(dir, { recursive: true, force: true });
   });
 
   const killRepeatedly = async (kills: number, appendfsync: string, lossMs: number): Promise<void> => {

@@ -147,28 +147,20 @@ describe('a debugging session', () => {
 
 describe('a replica', () => {
   it('receives the writes of a script debugged with SYNC, not with YES', async () => {
-    const master = await startStandalone('bundled');
-    const replica = await startStandalone('bundled', ['--replicaof', `127.0.0.1 ${master.port}`]);
-    const clients: DebuggingClient[] = [];
+    await using master = await startStandalone('bundled');
+    await using replica = await startStandalone('bundled', ['--replicaof', `127.0.0.1 ${master.port}`]);
     const debug = async (port: number, mode: 'YES' | 'SYNC', key: string): Promise<string> => {
-      const client = await DebuggingClient.open(port);
-      clients.push(client);
+      using client = await DebuggingClient.open(port);
       await client.begin(mode, { body: "redis.call('incr', KEYS[1]) return 1", keys: [key] });
-      return client.say('c');
+      return await client.say('c');
     };
-    try {
-      await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
-      expect(await debug(master.port, 'YES', 'copied')).toContain(':1');
-      expect(await debug(master.port, 'SYNC', 'kept')).toContain(':1');
-      await master.client.text('SET', 'after', 1);
-      expect(await master.client.text('WAIT', 1, 10_000)).toBe('1');
-      expect(await replica.client.text('MGET', 'copied', 'kept', 'after')).toBe(',1,1');
-      expect(await debug(replica.port, 'YES', 'kept')).toContain("-READONLY You can't write");
-    } finally {
-      for (const client of clients) client.close();
-      await replica.stop();
-      await master.stop();
-    }
+    await until(async () => (await replica.info('master_link_status')) === 'up', 'the link');
+    expect(await debug(master.port, 'YES', 'copied')).toContain(':1');
+    expect(await debug(master.port, 'SYNC', 'kept')).toContain(':1');
+    await master.client.text('SET', 'after', 1);
+    expect(await master.client.text('WAIT', 1, 10_000)).toBe('1');
+    expect(await replica.client.text('MGET', 'copied', 'kept', 'after')).toBe(',1,1');
+    expect(await debug(replica.port, 'YES', 'kept')).toContain("-READONLY You can't write");
   });
 });
 
