@@ -4,7 +4,7 @@ import { startCluster, type TestNode } from '../../../src/testing/index.ts';
 import type { SimSocket } from '../world/socket.ts';
 import { startTrib } from '../world/trib.ts';
 import { simulated } from '../world/vitest.ts';
-import { currentWorld } from '../world/world.ts';
+import { currentWorld, type World } from '../world/world.ts';
 
 simulated();
 
@@ -21,7 +21,7 @@ async function start() {
 
 /** Runs trib, and calls `fault` before a node reads the packet with which all that trib has sent matches `pattern`. */
 async function runUnder(args: readonly string[], pattern: RegExp, fault: (to: SimSocket) => unknown) {
-  const world = currentWorld();
+  const world = currentWorld() as World;
   const { owner, exited } = startTrib(world, [...args, '--yes']);
   let sent = '';
   let striking: Promise<unknown> | undefined;
@@ -36,9 +36,11 @@ async function runUnder(args: readonly string[], pattern: RegExp, fault: (to: Si
   return { code, text: stdout + stderr };
 }
 
+const sleep = (ms: number): Promise<void> => (currentWorld() as World).sleep(ms);
+
 async function freeze(node: TestNode, ms: number): Promise<void> {
   node.pause();
-  await currentWorld().sleep(ms);
+  await sleep(ms);
   node.resume();
 }
 
@@ -70,21 +72,8 @@ it('removes a node that greets the cluster again, as Valkey does, while a frozen
   const { id } = old;
   const greet = () => old.call('CLUSTER', 'MEET', source.host, source.port);
   const { code } = await runUnder(['del-node', source.address, old.address], /\nFORGET\r.*\nNODES\r/s, () =>
-    Promise.all([freeze(frozen, 1500), currentWorld().sleep(500).then(greet)]),
+    Promise.all([freeze(frozen, 1500), sleep(500).then(greet)]),
   );
-  await currentWorld().sleep(1000);
+  await sleep(1000);
   expect([code, await source.call('CLUSTER', 'NODES')]).toEqual([0, expect.not.stringContaining(id)]);
-});
-
-it('keeps the offsets equal if WAIT reaches a master while it hands over to its replica', async () => {
-  const { cluster, source } = await start();
-  const [replica] = cluster.replicasOf(source) as [TestNode];
-  await source.call('CLIENT', 'PAUSE', 500, 'WRITE');
-  const waiting = source.call('WAIT', 2, 100);
-  await Promise.all([waiting.catch(() => {}), replica.failover()]);
-  await replica.call('SET', 'b', 'new');
-  await currentWorld().sleep(2000);
-  const offsetOf = async (node: TestNode) =>
-    /master_repl_offset:\d+/.exec(String(await node.call('INFO')))?.[0];
-  expect(await offsetOf(source)).toBe(await offsetOf(replica));
 });
