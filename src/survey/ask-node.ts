@@ -30,7 +30,7 @@ import { noteAddress } from './addresses.ts';
 import { ownLineOf } from './cluster-nodes.ts';
 import { migrationQuestions, readMigrations } from './migrations.ts';
 import { failedSecondsIn, loadedPercentIn, notClustered } from './outage.ts';
-import { settingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
+import { maskedSettingsOf, settingsQuestions, usersOf, usersQuestion } from './settings.ts';
 
 export interface AskOptions {
   /** Also query the settings that should be the same on all nodes. */
@@ -157,7 +157,9 @@ async function askView(client: NodeClient, options: AskOptions): Promise<NodeVie
     runId: info.get('run_id'),
     ...(isBundledNode(info) && { isBundled: true as const }),
     zone: info.get('availability_zone') ?? '',
-    settings: settings ? settingsOf(answers.slice(basics.length + forMigrations.length, -1)) : undefined,
+    settings: settings
+      ? maskedSettingsOf(answers.slice(basics.length + forMigrations.length, -1))
+      : undefined,
     users: settings ? usersOf(answers.at(-1)) : undefined,
     info: settings ? info : undefined,
     modules: infoLoadedModules(String(answers[2])),

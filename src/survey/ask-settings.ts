@@ -1,23 +1,28 @@
 /** Queries settings of a server. The caller must not keep or show those that are secrets. */
-import { ReplyError } from '../client/command.ts';
+import { type Command, type Reply, ReplyError } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
+import { fieldsOf } from '../protocol/text/fields.ts';
 
-/** Leaves out settings that the server lacks; undefined if it denies CONFIG. Throws a TribError. */
+/** One command per setting: servers before 7.0 accept only one name at a time. */
+export function configGets(names: readonly string[]): Command[] {
+  return names.map((name) => ['CONFIG', 'GET', name]);
+}
+
+/** Leaves out settings that the server lacks; undefined if it denies CONFIG. */
+export function settingsOf(
+  replies: readonly Reply[],
+  encoding?: BufferEncoding,
+): Map<string, string> | undefined {
+  if (replies.every((reply) => reply instanceof ReplyError)) return undefined;
+  return fieldsOf(replies.filter(Array.isArray).flat(), encoding);
+}
+
+/** Like `settingsOf`. Throws a TribError. */
 export async function askSettings(
   client: NodeClient,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string> | undefined> {
-  // Servers before 7.0 accept only one name at a time.
-  const replies = await client.pipeline(
-    names.map((name) => ['CONFIG', 'GET', name]),
-    { repeatable: true },
-  );
-  if (replies.every((reply) => reply instanceof ReplyError)) return undefined;
-  return new Map(
-    replies.flatMap((reply) =>
-      Array.isArray(reply) && reply.length > 0 ? [[String(reply[0]), String(reply[1])] as const] : [],
-    ),
-  );
+  return settingsOf(await client.pipeline(configGets(names), { repeatable: true }));
 }
 
 const defaultNodeTimeoutMs = 15_000;

@@ -34,7 +34,7 @@ import {
 import { asAnnounced } from '../sentinel/switch.ts';
 import { type FoundServer, findServer, notTogether } from './addresses.ts';
 import { replicationIn } from './ask-node.ts';
-import { settingsOf, settingsQuestions } from './settings.ts';
+import { maskedSettingsOf, settingsQuestions } from './settings.ts';
 
 /** Reply timeout, so that a node that hangs does not delay the survey. */
 const surveyTimeoutMs = 5000;
@@ -377,7 +377,7 @@ async function askView(
     keyCount: infoKeyCount(parseInfo(keyspace)),
     version: versionText(serverInfo),
     brand: versionOf(serverInfo).brand,
-    settings: settingsOf(replies.slice(serverQuestions.length + 1)),
+    settings: maskedSettingsOf(replies.slice(serverQuestions.length + 1)),
   };
 }
 

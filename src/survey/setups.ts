@@ -11,6 +11,7 @@ import { type Categories, parseUser } from '../protocol/text/acl-rules.ts';
 import { byAddress } from '../protocol/text/addresses.ts';
 import { canonicalName } from '../protocol/text/directives.ts';
 import { versionOf } from '../protocol/text/server-replies.ts';
+import { configGets } from './ask-settings.ts';
 
 export interface SetupParts {
   /** Patterns for CONFIG GET. */
@@ -36,12 +37,7 @@ export function passwordRule(password: string | Buffer = ''): string {
 export async function askSetup(pool: ClientPool, node: Setup['node'], parts: SetupParts): Promise<Setup> {
   const client = pool.at(node);
   const info = await client.info();
-  const words = (
-    await askLists(
-      client,
-      (parts.settings ?? []).map((name) => ['CONFIG', 'GET', name]),
-    )
-  ).flat();
+  const words = (await askLists(client, configGets(parts.settings ?? []))).flat();
   const settings = new Map<string, { name: string; value: Buffer }>();
   for (let at = 0; at < words.length; at += 2) {
     const name = String(words[at]);

@@ -6,10 +6,12 @@ import { changesToRelease, isLocked, lockSettings } from '../../cluster/write-lo
 import type { Clock } from '../../core/clock.ts';
 import { TribError } from '../../core/errors.ts';
 import { type Address, formatAddress } from '../../protocol/text/addresses.ts';
+import { fieldsOf } from '../../protocol/text/fields.ts';
 import { type InfoFields, infoCalls, parseInfo } from '../../protocol/text/info.ts';
 import { hasTrait } from '../../protocol/text/releases.ts';
 import { whyNoRewrite } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
+import { configGets } from '../../survey/ask-settings.ts';
 
 export const lockOptions = { timeoutMs: 1000 };
 export const unpause = ['CLIENT', 'UNPAUSE'];
@@ -28,13 +30,8 @@ export function letsScriptsWrite(info: InfoFields): boolean {
 
 /** Throws a TribError. */
 export async function settingsOf(client: NodeClient, options: RequestOptions): Promise<Map<string, string>> {
-  const replies = await client.callAllOrFail(
-    lockSettings.map((name) => ['CONFIG', 'GET', name]),
-    { ...options, repeatable: true },
-  );
-  return new Map(
-    replies.flatMap((reply) => (Array.isArray(reply) ? [[String(reply[0]), String(reply[1])]] : [])),
-  );
+  const replies = await client.callAllOrFail(configGets(lockSettings), { ...options, repeatable: true });
+  return fieldsOf(replies.flat());
 }
 
 export function configSets(changes: readonly [string, number][]): Command[] {
