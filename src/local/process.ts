@@ -6,15 +6,16 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { encodeCommands } from '../client/command.ts';
-import { openTlsSocket, type TlsSettings } from '../client/tls.ts';
+import { ifFailed, ReplyError } from '../client/command.ts';
+import { Connection } from '../client/connection.ts';
+import type { TlsSettings } from '../client/tls.ts';
 import type { Clock } from '../core/clock.ts';
 import { TribError } from '../core/errors.ts';
 import { unlessSystemError } from '../core/expected-errors.ts';
-import { systemNetwork } from '../core/network.ts';
 import { startIdOf, stillRuns } from '../core/platform.ts';
 import { type Attempt, poll } from '../core/poll.ts';
 import type { Credentials } from '../protocol/text/addresses.ts';
+import { infoNumber, parseInfo } from '../protocol/text/info.ts';
 import { childEnvironment } from './child-environment.ts';
 
 export interface NodeProcess {
@@ -139,7 +140,7 @@ export async function waitUntilReady(
         `The node on port ${port} ended at its start (${end}): ${lastLogLines(dir)}`,
       );
     }
-    const state = await stateOf(port, node.pid, access);
+    const state = await stateOf(port, node.pid, clock, access).catch(ifFailed('silent'));
     if (state === 'loads') renew();
     return state === 'serves';
   };
@@ -150,41 +151,26 @@ export async function waitUntilReady(
 
 /**
  * Returns the state of the node, or "silent" if another process replies on the port. A node whose password we do not
- * know does not reveal its pid; any reply is then accepted.
+ * know does not reveal its pid; any reply is then accepted. Throws a TribError if nothing replies.
  */
-function stateOf(
+async function stateOf(
   port: number,
   pid: number,
+  clock: Clock,
   { credentials, tls }: NodeAccess,
 ): Promise<'serves' | 'loads' | 'silent'> {
-  return new Promise((resolve) => {
-    const address = { port, host: '127.0.0.1' };
-    const socket = tls === undefined ? systemNetwork.connect(address) : openTlsSocket(address, tls);
-    const { username = 'default', password } = credentials ?? {};
-    const auth = password === undefined ? [] : [['AUTH', username, password]];
-    let text = '';
-    const answer = (state: 'serves' | 'loads' | 'silent'): void => {
-      socket.destroy();
-      resolve(state);
-    };
-    socket.once(tls === undefined ? 'connect' : 'secureConnect', () =>
-      socket.write(encodeCommands([...auth, ['INFO']])),
-    );
-    socket.on('data', (chunk) => {
-      text += chunk.toString('latin1');
-      if (text.startsWith('-')) answer(text.startsWith('-NOAUTH') ? 'serves' : 'silent');
-      const reportedPid = /^process_id:(\d+)\r$/m.exec(text)?.[1];
-      // A Sentinel has no data to load.
-      const loading =
-        /^loading:(\d)\r$/m.exec(text)?.[1] ?? /^(?:redis|server)_mode:sentinel\r$/m.exec(text)?.[0];
-      if (reportedPid !== undefined && Number(reportedPid) !== pid) answer('silent');
-      else if (reportedPid !== undefined && loading !== undefined)
-        answer(loading === '1' ? 'loads' : 'serves');
-    });
-    socket.setTimeout(1000, () => answer('silent'));
-    socket.once('close', () => answer('silent'));
-    socket.once('error', () => answer('silent'));
+  const { username = 'default', password } = credentials ?? {};
+  const auth = password === undefined ? [] : [['AUTH', username, password]];
+  const connection = await Connection.open({ host: '127.0.0.1', port }, clock, {
+    tls,
+    connectTimeoutMs: 1000,
   });
+  const replies = await connection.send([...auth, ['INFO']], 1000).finally(() => connection.close());
+  const error = replies.find((reply) => reply instanceof ReplyError);
+  if (error !== undefined) return error.code === 'NOAUTH' ? 'serves' : 'silent';
+  const info = parseInfo(String(replies.at(-1)));
+  if (infoNumber(info, 'process_id') !== pid) return 'silent';
+  return info.get('loading') === '1' ? 'loads' : 'serves';
 }
 
 /** Returns the last three lines of a node's log as one line. */
