@@ -45,18 +45,7 @@ function withSeeds<Options extends SeededOptions>(
     const parsed: SeededOptions = {
       seeds: given.map(({ host, port }) => ({ host, port })),
       credentials: options.credentials ?? given.find((seed) => seed.credentials)?.credentials,
-      tls:
-        options.tls ??
-        (given.some((seed) => seed.tls)
-          ? tlsSettings({
-              authorities: [],
-              identity: undefined,
-              serverName: undefined,
-              verify: true,
-              ciphers: undefined,
-              cipherSuites: undefined,
-            })
-          : undefined),
+      tls: options.tls ?? (given.some((seed) => seed.tls) ? tlsSettings({}) : undefined),
     };
     yield* operation({ ...options, ...parsed } as Options);
   };

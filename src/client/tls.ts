@@ -14,18 +14,18 @@ import { type Address, formatAddress } from '../protocol/text/addresses.ts';
 /** The contents of the PEM files, and the options of a TLS connection. */
 export interface TlsMaterial {
   /** Trusted authorities. Empty: those of Node.js. */
-  readonly authorities: readonly Buffer[];
+  readonly authorities?: readonly Buffer[];
   /** Our certificate and key, for nodes that require a client certificate. */
-  readonly identity: { readonly cert: Buffer; readonly key: Buffer } | undefined;
+  readonly identity?: { readonly cert: Buffer; readonly key: Buffer } | undefined;
   /** The server name to send (SNI). */
-  readonly serverName: string | undefined;
+  readonly serverName?: string | undefined;
   /** False: accept any certificate. */
-  readonly verify: boolean;
+  readonly verify?: boolean;
   /**
    * OpenSSL's names separated by colons: ciphers up to TLS 1.2, cipher suites of TLS 1.3. Undefined: the defaults.
    */
-  readonly ciphers: string | undefined;
-  readonly cipherSuites: string | undefined;
+  readonly ciphers?: string | undefined;
+  readonly cipherSuites?: string | undefined;
 }
 
 /** The parsed material, which can be used for any number of connections. */
@@ -37,7 +37,7 @@ export interface TlsSettings {
 
 /** Throws a TribError ("usage") if the material is invalid. */
 export function tlsSettings(material: TlsMaterial): TlsSettings {
-  const { authorities, identity, serverName, verify } = material;
+  const { authorities = [], identity, serverName, verify = true } = material;
   try {
     const context = createSecureContext({
       ...(authorities.length === 0 ? {} : { ca: [...authorities] }),

@@ -70,15 +70,7 @@ export function writeTlsFiles(dir: string, { authority, cert, key }: GeneratedCe
 /** Throws a TribError ("usage") if the files cannot be read or used. */
 export function readTls(files: TlsFiles): ClusterTls {
   const { authority, identity } = readMaterial(files);
-  const settings = tlsSettings({
-    authorities: [authority],
-    identity,
-    serverName: undefined,
-    verify: true,
-    ciphers: undefined,
-    cipherSuites: undefined,
-  });
-  return { files, settings };
+  return { files, settings: tlsSettings({ authorities: [authority], identity }) };
 }
 
 /**
