@@ -130,10 +130,7 @@ async function clusterOfEnvironment(): Promise<NamedCluster | undefined> {
     return { ...(await parseCluster([text])), origin: 'TRIB_CLUSTER' };
   } catch (cause) {
     if (!(cause instanceof TribError)) throw cause;
-    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, {
-      cause,
-      ...(cause.hint && { hint: cause.hint }),
-    });
+    throw new TribError(cause.code, `TRIB_CLUSTER: ${cause.message}`, { cause, hint: cause.hint });
   }
 }
 

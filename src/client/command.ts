@@ -80,7 +80,7 @@ export function isTemporary(
 
 /** The connection failed before the reply arrived. The node may have executed the command. */
 export class ConnectionLost extends TribError {
-  constructor(message: string, options: { hint?: string; cause?: unknown } = {}) {
+  constructor(message: string, options: TribErrorOptions = {}) {
     super('connect', message, options);
   }
 }

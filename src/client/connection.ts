@@ -207,5 +207,5 @@ function replyTimeout(address: Address, first: Command, timeoutMs: number): Trib
 export function lost(address: Address, reason: string, hint?: string, proxy?: Address): ConnectionLost {
   const way = proxy === undefined ? '' : ` through the proxy ${formatAddress(proxy)}`;
   const message = `The connection to ${formatAddress(address)}${way} was lost: ${reason}.`;
-  return new ConnectionBroke(message, hint === undefined ? {} : { hint });
+  return new ConnectionBroke(message, { hint });
 }

@@ -92,10 +92,5 @@ async function askNodeId(connection: Connection, timeoutMs: number): Promise<str
 
 function unproven(address: Address, cause: ReplyError): TribError {
   const error = refusal(address, ['INFO'], cause);
-  return cause.isPassing
-    ? error
-    : new TribError(error.code, error.message, {
-        ...(error.hint !== undefined && { hint: error.hint }),
-        cause,
-      });
+  return cause.isPassing ? error : new TribError(error.code, error.message, { hint: error.hint, cause });
 }

@@ -157,7 +157,7 @@ export function tlsFailure(address: Address, error: Error): TribError | undefine
 export const plainPortHint = 'Is the port one for TLS? Without --tls, trib connects in plain text.';
 
 function tlsError(message: string, hint?: string): TribError {
-  return new TribError('auth', message, hint === undefined ? {} : { hint });
+  return new TribError('auth', message, { hint });
 }
 
 /** Returns OpenSSL's reason, without the location in its source code. */

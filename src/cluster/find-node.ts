@@ -41,7 +41,7 @@ export function findMaster(topology: Topology, word: string): ClusterNode {
   if (node.role === 'master') return node;
   const master = topology.nodes.find(({ id }) => id === node.masterId);
   throw new TribError('usage', `${nameOfNode(node)} is a replica; only masters have slots.`, {
-    ...(master === undefined ? {} : { hint: `Its master is ${master.id} (${nameOfNode(master)}).` }),
+    hint: master && `Its master is ${master.id} (${nameOfNode(master)}).`,
   });
 }
 

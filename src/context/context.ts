@@ -115,5 +115,5 @@ const maxShown = 10;
 export function notReady(heading: string, reasons: readonly string[], hint?: string): TribError {
   const more = reasons.length > maxShown ? [`and ${reasons.length - maxShown} more`] : [];
   const message = [heading, ...reasons.slice(0, maxShown), ...more].join('\n  ');
-  return new TribError('timeout', message, hint === undefined ? {} : { hint });
+  return new TribError('timeout', message, { hint });
 }

@@ -26,7 +26,7 @@ export type ErrorCode = Exclude<keyof typeof exitCodes, 'ok'>;
 
 export interface TribErrorOptions {
   /** What the operator can do about it: a sentence that is printed below the message. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly cause?: unknown;
 }
 

@@ -27,9 +27,7 @@ export async function retryUnavailable<T>(
     timeoutMs: joinTimeoutMs,
     isTemporary,
     giveUp: (error) =>
-      error instanceof NotNow
-        ? new TribError('connect', error.message, { ...(error.hint !== undefined && { hint: error.hint }) })
-        : error,
+      error instanceof NotNow ? new TribError('connect', error.message, { hint: error.hint }) : error,
     onWait: async ({ message }, { elapsedMs }) => {
       await crashes.afterFailure();
       if (elapsedMs > reportAfterMs) emit({ type: 'retrying', node, reason: message });
