@@ -2,21 +2,11 @@
 import { formatAddress } from '../protocol/text/addresses.ts';
 import { proxyOf } from './proxy-flags.ts';
 
-export interface Settings {
-  readonly 'connect-timeout'?: number | undefined;
-  readonly proxy?: string | undefined;
-  readonly user?: string | undefined;
-  readonly 'pass-command'?: string | undefined;
-  readonly tls?: boolean | undefined;
-  readonly insecure?: boolean | undefined;
-  readonly cacert?: string | undefined;
-  readonly cacertdir?: string | undefined;
-  readonly cert?: string | undefined;
-  readonly key?: string | undefined;
-  readonly sni?: string | undefined;
-  readonly 'tls-ciphers'?: string | undefined;
-  readonly 'tls-ciphersuites'?: string | undefined;
-}
+type Values = { seconds: number; text: string; path: string; switch: boolean };
+
+export type Settings = {
+  readonly [Name in keyof typeof table]?: Values[(typeof table)[Name]['kind']] | undefined;
+};
 
 /** In the order of a command line. `source`: there is a flag --from-NAME. `redisCli`: redis-cli has the same flag. */
 const table = {
@@ -33,11 +23,11 @@ const table = {
   sni: { kind: 'text', source: true, redisCli: true },
   'tls-ciphers': { kind: 'text', source: false, redisCli: true },
   'tls-ciphersuites': { kind: 'text', source: false, redisCli: true },
-} as const satisfies Record<keyof Settings, object>;
+} as const;
 
 export const settingNames = Object.keys(table) as (keyof Settings)[];
 
-export function kindOfSetting(name: keyof Settings): (typeof table)[keyof Settings]['kind'] {
+export function kindOfSetting(name: keyof Settings): keyof Values {
   return table[name].kind;
 }
 
