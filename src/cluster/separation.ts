@@ -44,11 +44,8 @@ function isAt({ ip, port, flags }: NodeLine, address: Address): boolean {
 }
 
 /** Groups nodes that are connected directly or through others. */
-export function connectedGroups(
-  nodes: readonly ClusterNode[],
-  areConnected: (a: ClusterNode, b: ClusterNode) => boolean,
-): ClusterNode[][] {
-  const groups: ClusterNode[][] = [];
+export function connectedGroups<T>(nodes: readonly T[], areConnected: (a: T, b: T) => boolean): T[][] {
+  const groups: T[][] = [];
   const left = new Set(nodes);
   for (const first of nodes) {
     if (!left.delete(first)) continue;

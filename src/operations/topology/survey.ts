@@ -7,6 +7,7 @@ import { isTemporary } from '../../client/command.ts';
 import type { ClientPool } from '../../client/pool.ts';
 import type { Layout } from '../../cluster/layout.ts';
 import { isSettled } from '../../cluster/merge.ts';
+import { connectedGroups } from '../../cluster/separation.ts';
 import type { NodeView, Silence } from '../../cluster/topology.ts';
 import type { Context } from '../../context/context.ts';
 import { advice } from '../../core/advice.ts';
@@ -29,7 +30,7 @@ export async function surveyLayout(context: Context, { nodes }: Layout): Promise
   const views = answers.filter((answer) => 'id' in answer);
   const silences = answers.filter((answer) => 'reason' in answer);
   refuseSameIds(views);
-  const groups = groupsOf(views);
+  const groups = connectedGroups(views, knows);
   const serving = groups.filter((group) => group.some(hasSlots));
   refuseSeveral(serving);
   const members = serving[0] ?? [];
@@ -69,17 +70,6 @@ async function ask(pool: ClientPool, { host, port }: Address): Promise<NodeView 
 /** True if the node or a master that it knows has slots. */
 function hasSlots({ lines }: NodeView): boolean {
   return lines.some(({ slots }) => slots.length > 0);
-}
-
-/** Groups views that are connected, directly or through a third node. */
-function groupsOf(views: readonly NodeView[]): NodeView[][] {
-  const groups: NodeView[][] = [];
-  for (const view of views) {
-    const near = groups.filter((group) => group.some((other) => knows(view, other) || knows(other, view)));
-    for (const group of near) groups.splice(groups.indexOf(group), 1);
-    groups.push([...near.flat(), view]);
-  }
-  return groups;
 }
 
 /** True if the views share a node, whether it is in the layout or not. */
