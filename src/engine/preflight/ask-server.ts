@@ -4,7 +4,7 @@ import type { NodeClient } from '../../client/node-client.ts';
 import { parseUsers } from '../../cluster/acl-users.ts';
 import { writeSettings } from '../../cluster/refused-writes.ts';
 import { formatAddress } from '../../protocol/text/addresses.ts';
-import { infoLoadedModules, infoModules, parseInfo } from '../../protocol/text/info.ts';
+import { infoLoadedModules, parseInfo } from '../../protocol/text/info.ts';
 import { requestLimitSettings } from '../../protocol/text/request-limit.ts';
 import { serverHasBug } from '../../protocol/text/server-bugs.ts';
 import { versionOf } from '../../protocol/text/server-replies.ts';
@@ -39,7 +39,6 @@ export async function askServer(
     address: { host, port },
     name: formatAddress(client.address),
     info,
-    modules: infoModules(String(text)),
     loadedModules: infoLoadedModules(String(text)),
     settings,
     hasPassword: Boolean(secrets?.get('requirepass')),

@@ -75,8 +75,6 @@ export interface Server {
   readonly name: string;
   /** Includes the statistics of commands. */
   readonly info: InfoFields;
-  readonly modules: readonly string[];
-  /** The same, with their versions. */
   readonly loadedModules: Modules;
   /** Undefined if CONFIG is denied. */
   readonly settings: ReadonlyMap<string, string> | undefined;

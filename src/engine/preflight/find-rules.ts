@@ -18,8 +18,8 @@ import { type Compactions, isWritten, type Route, type Server } from './facts.ts
 
 const scanCount = 1000;
 
-export function mayHaveRules({ modules }: Server): boolean {
-  return modules.some((name) => moduleNamed(name)?.dumpOmits === 'compaction rules');
+export function mayHaveRules({ loadedModules }: Server): boolean {
+  return loadedModules.some(({ name }) => moduleNamed(name)?.dumpOmits === 'compaction rules');
 }
 
 export class RuleFinder {

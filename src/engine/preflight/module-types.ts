@@ -81,7 +81,7 @@ export class ModuleTypes {
 }
 
 /** Of the built-in modules only vector sets have a type, and a bundled node reads it without listing it. */
-function modulesOf({ info, modules, loadedModules }: Server): Modules {
-  const hasVectorSets = isBundledNode(info) || modules.includes(VECTOR_SET);
+function modulesOf({ info, loadedModules }: Server): Modules {
+  const hasVectorSets = isBundledNode(info) || loadedModules.some(({ name }) => name === VECTOR_SET);
   return [...addedModules(loadedModules), ...(hasVectorSets ? [{ name: VECTOR_SET, version: 1 }] : [])];
 }

@@ -30,15 +30,17 @@ export const replicaModulesRule: Rule = {
   holds: 'The replicas have the modules that the snapshots of their masters need.',
   judge: (facts) =>
     forEach(facts.modules?.followers ?? [], (follower) =>
-      follower.isNew && !continues(follower, facts) ? judgeNew(follower, facts) : judgePresent(follower),
+      follower.isNew && !continues(follower.master.id, follower.replica.id, facts)
+        ? judgeNew(follower, facts)
+        : judgePresent(follower),
     ),
 };
 
 /** After a failover within its shard, a replica continues without a snapshot. */
-function continues({ master, replica }: Follower, { plan, topology }: Facts): boolean {
-  const formerId = nodeById(topology, replica.id)?.masterId;
+export function continues(masterId: string, replicaId: string, { plan, topology }: Facts): boolean {
+  const formerId = nodeById(topology, replicaId)?.masterId;
   return stepsOf(plan.steps, 'take-over').some(
-    (step) => step.node.id === master.id && step.master.id === formerId,
+    ({ node, master }) => node.id === masterId && master.id === formerId,
   );
 }
 

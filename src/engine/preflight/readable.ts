@@ -1,5 +1,4 @@
 /** Checks that nodes can read the keys that they receive: format, databases and modules. Pure. */
-import { nodeById } from '../../cluster/topology.ts';
 import { listOf } from '../../core/counted.ts';
 import { escapeBytes } from '../../core/escape.ts';
 import { addedModules, lackingModules, namesOfModules } from '../../protocol/modules/loaded.ts';
@@ -14,6 +13,7 @@ import {
   type Rule,
   type Server,
 } from './facts.ts';
+import { continues } from './modules.ts';
 
 type Pair = Flow & { readonly source: Server };
 
@@ -114,15 +114,9 @@ function unreadableKeys({ step, source, target, keys }: Pair, { plan }: Facts): 
   };
 }
 
-function unreadableSnapshot({ source, target }: Pair, { plan, topology }: Facts): Objection {
+function unreadableSnapshot({ source, target }: Pair, facts: Facts): Objection {
   const [master, replica] = [source, target].map(titleOf);
-  // After a failover within its shard, a replica continues without a snapshot.
-  const masterId = nodeById(topology, target.id)?.masterId;
-  if (
-    plan.steps.some(
-      (step) => step.kind === 'take-over' && step.node.id === source.id && step.master.id === masterId,
-    )
-  )
+  if (continues(source.id, target.id, facts))
     return {
       outcome: 'warning',
       message: `${replica} will follow ${master} only until it needs a full synchronization. Replace it next.`,

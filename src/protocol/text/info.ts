@@ -55,10 +55,6 @@ export function infoLoadedModules(text: string): { name: string; version: number
   return Array.from(lines, ([, name = '', version = 0]) => ({ name, version: Number(version) }));
 }
 
-export function infoModules(text: string): string[] {
-  return infoLoadedModules(text).map(({ name }) => name);
-}
-
 /** The statistics of one command since the start of the server, or CONFIG RESETSTAT. */
 export interface CommandStats {
   /** Includes the failed ones, but not the rejected ones, which were never executed. */
