@@ -77,16 +77,6 @@ export abstract class BareCommand extends Command {
     return session;
   }
 
-  /** Opens the session of a command that connects to no node. */
-  protected outputSession({
-    json,
-    events,
-    quiet,
-    'no-color': noColor,
-  }: FlagsOf<typeof outputFlags>): Promise<Session> {
-    return this.session({ json, events, quiet, 'no-color': noColor });
-  }
-
   protected override async catch(error: unknown): Promise<void> {
     if (asksForHelp(error, this.argv)) {
       const { showHelp } = await import('./help.ts');

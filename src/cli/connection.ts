@@ -2,9 +2,10 @@
 import { boolean, string } from '@oclif/core/flags';
 import type { SeededOptions } from '../context/options.ts';
 import { TribError } from '../core/errors.ts';
+import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import { type Credentials, type Endpoint, formatAddress } from '../protocol/text/addresses.ts';
 import type { Side, Sides } from './advised-access.ts';
-import { passwordOf, SOURCE_PASSWORD, sourcePasswordOf } from './environment.ts';
+import { passwordOf, sourcePasswordOf } from './environment.ts';
 import { type FlagsOf, seconds } from './flags.ts';
 import { proxyOf } from './proxy-flags.ts';
 import type { NamedCluster } from './seeds.ts';

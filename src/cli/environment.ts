@@ -1,8 +1,6 @@
 /** Reads the environment variables of redis-cli and valkey-cli that trib supports. Flags take precedence. */
 import { nodePasswordVariables, passwordVariables, SOURCE_PASSWORD } from '../core/password-variables.ts';
 
-export { SOURCE_PASSWORD };
-
 const approvals = ['VALKEYCLI_CLUSTER_YES', 'REDISCLI_CLUSTER_YES'] as const;
 
 /** The password for the nodes, if any. */

@@ -1,7 +1,7 @@
 /** Connection flags of the source of an import or a sync. Plans do not contain them. */
 
 import { boolean, string } from '@oclif/core/flags';
-import { SOURCE_PASSWORD } from './environment.ts';
+import { SOURCE_PASSWORD } from '../core/password-variables.ts';
 import type { FlagsOf } from './flags.ts';
 
 export type SourceFlags = Partial<FlagsOf<typeof sourceFlags & typeof sourceTlsFlags>>;

@@ -47,8 +47,8 @@ export class ClientPool {
   }
 
   /** Returns a client of whichever server answers at the address. Only for finding out which one that is. */
-  whoeverIsAt(address: Address, purpose = ''): NodeClient {
-    return this.#clientOf(undefined, address, purpose);
+  whoeverIsAt(address: Address): NodeClient {
+    return this.#clientOf(undefined, address, '');
   }
 
   /** Where trib reaches a node. */

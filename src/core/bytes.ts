@@ -58,14 +58,8 @@ export class ByteReader {
   u64be(): bigint {
     return this.bytes.readBigUInt64BE(this.take(8));
   }
-  u16le(): number {
-    return this.bytes.readUInt16LE(this.take(2));
-  }
   u32le(): number {
     return this.bytes.readUInt32LE(this.take(4));
-  }
-  u64le(): bigint {
-    return this.bytes.readBigUInt64LE(this.take(8));
   }
   i8(): number {
     return this.bytes.readInt8(this.take(1));
@@ -148,11 +142,6 @@ export class ByteWriter {
   u32le(value: number): this {
     const at = this.#grow(4);
     this.#buffer.writeUInt32LE(value, at);
-    return this;
-  }
-  u64le(value: bigint): this {
-    const at = this.#grow(8);
-    this.#buffer.writeBigUInt64LE(value, at);
     return this;
   }
   i64le(value: bigint): this {

@@ -26,7 +26,6 @@ export interface ListedReplica extends ListedServer {
   readonly flags: readonly string[];
   /** Milliseconds since it last answered a PING of the Sentinel. */
   readonly silentMs: number;
-  readonly priority: number;
 }
 
 /** What one Sentinel reports about one master. */

@@ -14,7 +14,7 @@ export function asAnnounced(view: MasterView, state: string | undefined): Master
   const health = (flags: readonly string[]): string[] =>
     flags.filter((flag) => flag === 's_down' || flag === 'disconnected');
   const { address, seen, silentMs } = view;
-  const former = { address, seen, silentMs, flags: ['slave', ...health(view.flags)], priority: 100 };
+  const former = { address, seen, silentMs, flags: ['slave', ...health(view.flags)] };
   return {
     ...view,
     address: promoted.address,

@@ -251,7 +251,6 @@ function masterView(
       flags: instanceFlags(one),
       seen: seenIn(one),
       silentMs: silentMs(one),
-      priority: instanceNumber(one, 'slave-priority'),
     })),
   };
 }

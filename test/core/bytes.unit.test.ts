@@ -15,17 +15,16 @@ describe('ByteReader and ByteWriter', () => {
         (byte, short, word, long, double, raw) => {
           const text = Buffer.from(raw).toString('latin1');
           const writer = new ByteWriter(4);
-          writer.u8(byte).u16be(short).u16le(short).u32be(word).u32le(word).u64be(long).u64le(long);
+          writer.u8(byte).u16be(short).u32be(word).u32le(word).u64be(long);
           writer.f64le(double).latin1(text).raw(raw).zeros(3);
           const reader = new ByteReader(writer.bytes());
-          expect([reader.u8(), reader.u16be(), reader.u16le(), reader.u32be(), reader.u32le()]).toEqual([
+          expect([reader.u8(), reader.u16be(), reader.u32be(), reader.u32le()]).toEqual([
             byte,
-            short,
             short,
             word,
             word,
           ]);
-          expect([reader.u64be(), reader.u64le()]).toEqual([long, long]);
+          expect(reader.u64be()).toBe(long);
           expect(Object.is(reader.f64le(), double)).toBe(true);
           expect(reader.latin1(text.length)).toBe(text);
           expect(Buffer.compare(reader.view(raw.length), raw)).toBe(0);
@@ -40,7 +39,7 @@ describe('ByteReader and ByteWriter', () => {
     const reader = new ByteReader(Buffer.from([1, 2, 3]));
     for (const read of [
       () => reader.u32be(),
-      () => reader.u64le(),
+      () => reader.i64le(),
       () => reader.latin1(4),
       () => reader.view(-1),
     ]) {

@@ -1,6 +1,6 @@
 /** Finds out whether clients of a server block in XREADGROUP, also if they are between two calls. Only reads. */
 import type { NodeClient } from '../../client/node-client.ts';
-import { type Clock, systemClock } from '../../core/clock.ts';
+import { systemClock } from '../../core/clock.ts';
 import { poll } from '../../core/poll.ts';
 import { parseClients } from '../../protocol/text/client-list.ts';
 import { commandStats, type InfoFields, infoNumber, parseInfo } from '../../protocol/text/info.ts';
@@ -14,11 +14,7 @@ const longestJobSeconds = 600;
  * `info` includes the statistics of commands. Servers do not report whether a call had BLOCK, so a consumer that is at
  * work counts too. Throws a TribError.
  */
-export async function hasConsumers(
-  client: NodeClient,
-  info: InfoFields,
-  clock: Clock = systemClock,
-): Promise<boolean> {
+export async function hasConsumers(client: NodeClient, info: InfoFields): Promise<boolean> {
   if (isBlocked(info)) return true;
   if (callsIn(info) === 0) return false;
   const [list] = await client.pipeline([['CLIENT', 'LIST']], { repeatable: true });
@@ -30,7 +26,7 @@ export async function hasConsumers(
     const now = parseInfo(String(text));
     return isBlocked(now) || callsIn(now) > callsIn(info);
   };
-  return isAtWork || poll(hasCalled, { clock, timeoutMs: watchMs });
+  return isAtWork || poll(hasCalled, { clock: systemClock, timeoutMs: watchMs });
 }
 
 /** Of the commands of Redis, only XREADGROUP is unblocked by the deletion of its key. */

@@ -46,7 +46,9 @@ export class ProfileCommand extends BareCommand {
 
   override async run(): Promise<void> {
     const { flags, words } = await this.read(ProfileCommand);
-    const session = await this.outputSession(flags);
+    // The settings among the flags belong to the profile: this command connects to no node.
+    const { json, events, quiet } = flags;
+    const session = await this.session({ json, events, quiet, 'no-color': flags['no-color'] });
     const [action = 'list', given, ...rest] = words;
     const settings = settingsIn(flags);
     const [needless] = [...settingWords(settings, 'cluster'), ...(flags.replace ? ['--replace'] : [])];

@@ -1,12 +1,12 @@
 /** Output of `trib sync`. */
 
-import { SOURCE_PASSWORD } from '../../cli/environment.ts';
 import type { Session } from '../../cli/session.ts';
 import { marked } from '../../cli/views/marks.ts';
 import type { EventLines, EventOf, Output } from '../../cli/views/output.ts';
 import { syncText } from '../../cli/views/progress-text.ts';
 import type { TribEvent } from '../../context/events.ts';
 import { counted } from '../../core/counted.ts';
+import { SOURCE_PASSWORD } from '../../core/password-variables.ts';
 import { stepsOf } from '../../plan/steps/kinds.ts';
 
 /** A log gets a line for each phase, and then one of this many reports: one in 5 s. */

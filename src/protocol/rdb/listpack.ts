@@ -183,10 +183,6 @@ export class ListpackWriter {
     this.#writer.zeros(HEADER_BYTES);
   }
 
-  get count(): number {
-    return this.#count;
-  }
-
   /** Total size, with header and end mark. */
   get byteLength(): number {
     return this.#writer.length + 1;

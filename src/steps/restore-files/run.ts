@@ -122,10 +122,6 @@ class Restoring {
     return { ...this.#writer.result, expired: this.#expired, strayKeys: this.#strayKeys };
   }
 
-  get #ends(): boolean {
-    return this.#context.signal.aborted;
-  }
-
   async #readFiles(): Promise<void> {
     for (let file = this.#waiting.shift(); file !== undefined; file = this.#waiting.shift()) {
       try {
@@ -143,7 +139,7 @@ class Restoring {
       const chosen = keys.flatMap((key) => this.#request.scope.fromSource(key) ?? []);
       await pace?.pass(chosen.length, signal);
       const nowMs = this.#request.nowMs();
-      if (this.#ends) return;
+      if (this.#context.signal.aborted) return;
       this.#strayKeys += strayKeys;
       for (const key of chosen) {
         this.#read++;

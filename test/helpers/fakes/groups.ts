@@ -41,7 +41,6 @@ export function groupWith(changes: GroupChanges = {}): Group {
     address: place(port),
     flags: flags[port] ?? ['slave'],
     silentMs: 500,
-    priority: changes.servers?.[port]?.priority ?? 100,
   }));
   const viewOf = (port: number): SentinelView => ({
     version: '7.0.15',

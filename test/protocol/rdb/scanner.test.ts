@@ -184,7 +184,7 @@ describe('RdbScanner', () => {
     writer.u8(245);
     writeString(writer, Buffer.from('#!lua name=lib\nreturn 1'), false);
     writer.u8(254).u8(0).u8(251).u8(2).u8(1);
-    writer.u8(252).u64le(1_800_000_000_123n).u8(249).u8(5).u8(0);
+    writer.u8(252).i64le(1_800_000_000_123n).u8(249).u8(5).u8(0);
     writeString(writer, Buffer.from('a'), false);
     writeString(writer, Buffer.from('first'), false);
     writer.u8(253).u32le(1_700_000_000).u8(248).u8(9).u8(1);

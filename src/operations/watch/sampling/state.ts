@@ -6,7 +6,6 @@ import { nodeStates } from './node-states.ts';
 import type { HotSlot, Sample } from './sample.ts';
 
 export interface WatchState extends Observed {
-  readonly atMs: number;
   readonly findings: Sample['findings'];
   /** Oldest first. */
   readonly events: readonly LoggedEvent[];
@@ -31,8 +30,8 @@ function isPartOfMove(
 export function nextState(before: WatchState | undefined, sample: Sample): WatchState {
   const nodes = nodeStates(before?.nodes ?? [], sample);
   const { moves, log, ended } = nextMoves(before?.moveLog, sample);
-  const { atMs, unixMs, topology, group, jobs } = sample;
-  const now = { atMs, unixMs, topology, group, nodes, jobs, moves };
+  const { unixMs, topology, group, jobs } = sample;
+  const now = { unixMs, topology, group, nodes, jobs, moves };
   const happened = before === undefined ? [] : changesBetween(before, now, ended);
   return {
     ...now,
