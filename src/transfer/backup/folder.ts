@@ -87,7 +87,7 @@ export class BackupFolder {
       for await (const piece of pieces) {
         incoming.feed(piece);
         sha256.update(piece);
-        await writeAll(handle, piece);
+        await handle.appendFile(piece);
         bytes += piece.length;
         onBytes(bytes);
       }
@@ -97,7 +97,7 @@ export class BackupFolder {
 
   /** Throws a TribError ("failed"). */
   async saveText(file: string, text: string): Promise<void> {
-    await this.#write(file, (handle) => writeAll(handle, Buffer.from(text)));
+    await this.#write(file, (handle) => handle.appendFile(text));
   }
 
   /** Renames all files to their final names, in the order in which they were begun, and syncs the folder. */
@@ -162,14 +162,6 @@ function inUse(dir: string): TribError {
   return new TribError('usage', `Another backup is being written to ${dir}.`, {
     hint: 'Give a new or an empty folder.',
   });
-}
-
-/** A file system may accept only part of the bytes before it refuses the rest. */
-async function writeAll(handle: FileHandle, bytes: Buffer): Promise<void> {
-  for (let at = 0; at < bytes.length; ) {
-    const { bytesWritten } = await handle.write(bytes, at);
-    at += bytesWritten;
-  }
 }
 
 /** The errors of systems that cannot open or sync a folder. */
