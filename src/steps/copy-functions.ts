@@ -3,7 +3,7 @@
  * redis-cli.c clusterManagerCommandAddNode.
  */
 
-import type { Reply } from '../client/command.ts';
+import { ifExpected, type Reply } from '../client/command.ts';
 import type { NodeClient } from '../client/node-client.ts';
 import type { StepContext } from '../context/context.ts';
 import { warning } from '../context/events.ts';
@@ -68,10 +68,8 @@ export async function librariesOf(client: NodeClient): Promise<ReadonlyMap<strin
 
 /** Like `librariesOf`, but undefined if the user may not list them. */
 export function visibleLibrariesOf(client: NodeClient): Promise<ReadonlyMap<string, string> | undefined> {
-  return librariesOf(client).catch((error: unknown) => {
-    if (error instanceof TribError && error.code === 'auth') return undefined;
-    throw error;
-  });
+  const isDenied = (error: unknown): boolean => error instanceof TribError && error.code === 'auth';
+  return librariesOf(client).catch(ifExpected(isDenied, undefined));
 }
 
 /** Parses the reply to FUNCTION LIST WITHCODE. */

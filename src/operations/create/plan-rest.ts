@@ -4,6 +4,7 @@
  * No node loses a slot, a key or its master by them: only empty masters without slots get a new role, and slots are
  * assigned only while no node has a key.
  */
+import { keysOf } from '../../cluster/copies.ts';
 import { isSettled } from '../../cluster/merge.ts';
 import { gradeOf, type ReplicaPlace } from '../../cluster/placement.ts';
 import {
@@ -33,7 +34,7 @@ export function restOf(topology: Topology, wanted: Cast): Cast | undefined {
   const lacksSlots = masters.some(({ node, slots }) => node.slotCount < countSlots(slots));
   const haveMet = knowEachOther(nodes);
   if (!lacksSlots && haveMet && idle.length === 0) return undefined;
-  if (nodes.some(hasKeys)) {
+  if (nodes.some((node) => keysOf(node) > 0)) {
     // Clients can write as soon as the masters have met, before the replicas are assigned.
     const holders = slotHolders(topology);
     if (lacksSlots || !knowEachOther(holders)) return undefined;
@@ -53,7 +54,7 @@ function couldBeNew(topology: Topology): boolean {
     node.view !== undefined &&
     node.refusal === undefined &&
     node.migrating.length + node.importing.length === 0 &&
-    !(isIdle(node) && hasKeys(node)) &&
+    !(isIdle(node) && keysOf(node) > 0) &&
     (node.role === 'master' || (nodeById(topology, node.masterId ?? '')?.slotCount ?? 0) > 0);
   const lines = distinctViews(viewsOf(topology)).flatMap((view) => view.lines.filter(isSettled));
   return (
@@ -112,10 +113,6 @@ function knowEachOther(nodes: readonly ClusterNode[]): boolean {
 
 function isIdle({ role, slotCount }: ClusterNode): boolean {
   return role === 'master' && slotCount === 0;
-}
-
-function hasKeys({ view }: ClusterNode): boolean {
-  return (view?.keyCount ?? 0) > 0;
 }
 
 function isWithin(inner: readonly SlotRange[], outer: readonly SlotRange[]): boolean {
